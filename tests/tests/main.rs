@@ -13,6 +13,7 @@ mod determinism;
 mod driving;
 mod editing;
 mod effects;
+mod every_user;
 mod experiment;
 mod failover_mechanisms;
 mod figures;

@@ -36,13 +36,14 @@ fn of_bound(bound: &Bound) -> String {
         | Subject::Operations {
             function: None,
             load: None,
+            site: None,
         } => String::new(),
         Subject::Replica(name) => format!("at {name}, "),
         operations => format!("for{}, ", operations.to_string().trim_start_matches(" of")),
     };
-    let amount = |number| amount_text(entry, number);
+    let amount = |limit| amount_text(entry, entry.unit.round(limit));
     let limit = match (bound.at_least, bound.at_most) {
-        _ if bound.times_that_of.is_some() => return bound.to_string(),
+        _ if bound.times_that_of.is_some() || bound.is_fine() => return bound.to_string(),
         (None, Some(0)) => "zero".to_owned(),
         (Some(least), Some(most)) if least == most => amount(least),
         (Some(least), Some(most)) => format!("from {} to {}", amount(least), amount(most)),

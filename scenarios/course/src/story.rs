@@ -70,7 +70,7 @@ impl Story {
 
     /// Returns the timeline, focused on the slowest operation if operations were measured.
     pub(super) fn of_measure(session: &dyn Session, subject: &Subject) -> Self {
-        let Subject::Operations { function, load } = subject else {
+        let Subject::Operations { function, load, .. } = subject else {
             return Self::timeline(session);
         };
         let slowest = session

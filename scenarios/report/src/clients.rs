@@ -1,7 +1,11 @@
 //! The part of a report that describes what clients saw: stale reads, outages and lost updates.
 
-use seedbed_checkers::measures::{Availability, grouped};
+use seedbed_checkers::history::History;
+use seedbed_checkers::measures::{
+    Access, Availability, Selection, grouped, widest_affected, worst_outage,
+};
 use seedbed_sim::Span;
+use serde::Serialize;
 
 use super::page::Page;
 use super::summary::NOTABLE_OUTAGE;
@@ -11,6 +15,40 @@ use super::{NarratedReport, Report};
 /// The checks that detect updates overwritten by another client, which
 /// [`Loss`](seedbed_checkers::measures::Loss) does not count.
 const OVERWRITE_CHECKS: [&str; 2] = ["no-lost-update", "no-discarded-conflict"];
+
+/// An outage, and the operations that it affected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct OutageReport {
+    /// The length of the outage, in nanoseconds.
+    pub length_ns: u64,
+    /// `read` or `write`, or null for both.
+    pub operation: Option<&'static str>,
+    /// The affected load, or null if the outage is not that of one load.
+    pub load: Option<String>,
+    /// The affected site, or null if the outage is not that of one site.
+    pub site: Option<String>,
+}
+
+impl OutageReport {
+    pub(super) fn worst(history: &History) -> Option<Self> {
+        let (outage, selection) = worst_outage(history)?;
+        let selection = widest_affected(history, outage, selection);
+        Some(Self {
+            length_ns: outage.length().as_nanos(),
+            operation: selection.access.map(Access::noun),
+            load: selection.load.map(str::to_owned),
+            site: selection.site.map(str::to_owned),
+        })
+    }
+
+    pub(super) fn selection(&self) -> Selection<'_> {
+        Selection {
+            access: self.operation.and_then(Access::from_noun),
+            load: self.load.as_deref(),
+            site: self.site.as_deref(),
+        }
+    }
+}
 
 pub(super) fn render(out: &mut Page, report: &NarratedReport) {
     out.section("What clients saw");
@@ -87,6 +125,16 @@ fn outages(report: &NarratedReport) -> Vec<String> {
         } else {
             lines.push(format!("client outages {}", separate.join("; ")));
         }
+    }
+    if let Some(worst) = &report.worst_outage
+        && let selection = worst.selection()
+        && !selection.is_of_everyone()
+    {
+        let length = Span::from_nanos(worst.length_ns);
+        lines.push(format!(
+            "of {}s{selection}: the longest {length}",
+            selection.noun()
+        ));
     }
     lines
 }

@@ -8,7 +8,7 @@ use std::fmt;
 
 use seedbed_checkers::checkers::dataflow::RECOVERY;
 use seedbed_checkers::checkers::isolation::{IsolationAnomaly, IsolationLevel};
-use seedbed_checkers::measures::grouped;
+use seedbed_checkers::measures::{Selection, grouped};
 use seedbed_sim::Span;
 use seedbed_text::words::capital;
 use seedbed_view::view::ticks;
@@ -189,7 +189,7 @@ impl Report {
         let bounds = |is_it: fn(&str) -> bool| {
             let mut applying = self.expectations.iter().filter(|it| it.found != SET_ASIDE);
             applying.any(
-                |it| matches!(Expected::parse(&it.expect), Expected::Bound(name, _) if is_it(name)),
+                |it| matches!(Expected::parse(&it.expect), Expected::Bound(name, None) if is_it(name)),
             )
         };
         let lost = self.failovers.iter().map(|it| it.lost).sum::<u64>();
@@ -247,9 +247,19 @@ impl Report {
             0 => format!("{start} in {}", plural(counts.ok, "successful operation")),
             _ => format!("{start}, but {}", unserved_text(counts)),
         };
-        let outage = Span::from_nanos(self.availability.longest_outage_ns);
-        if counts.fail + counts.info > 0 && outage >= NOTABLE_OUTAGE {
-            text += &format!(", in outages of up to {}", ticks::short(outage));
+        if let Some(worst) = &self.worst_outage
+            && worst.length_ns >= NOTABLE_OUTAGE.as_nanos()
+        {
+            let (length, selection) = (Span::from_nanos(worst.length_ns), worst.selection());
+            let link = if counts.fail + counts.info > 0 {
+                "in"
+            } else {
+                "but some waited through"
+            };
+            text += &format!(", {link} outages of up to {}", ticks::short(length));
+            if selection != Selection::default() {
+                text += &format!(" for {}s{selection}", selection.noun());
+            }
         }
         if let Some(staleness) = self.staleness.as_ref().filter(|it| it.stale > 0) {
             let age = ticks::short(Span::from_micros(staleness.time_us.max));

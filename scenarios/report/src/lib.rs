@@ -51,6 +51,7 @@ pub mod text;
 mod times;
 
 pub use change::ChangedRun;
+pub use clients::OutageReport;
 pub use conclusion::{BETTER_THAN_THE_BOUND, Conclusion, RUNS_TO_ITS_END};
 pub use facts::{CommitFacts, ExpectationFact, FaultFact, RunFacts, WriteWait};
 pub use generated::GeneratedValues;
@@ -129,8 +130,11 @@ pub struct Report {
     pub vacancies: Vec<VacancyReport>,
     /// The staleness of reads, or null if reads do not identify their writes.
     pub staleness: Option<Staleness>,
-    /// The number and duration of the outages.
+    /// The number and duration of the outages in which no client was served.
     pub availability: Availability,
+    /// The longest outage of any load or site, for reads, writes or both. Omitted if there was none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub worst_outage: Option<OutageReport>,
     /// The number of acknowledged updates that are missing at the end, or null if the replicas did
     /// not settle.
     pub loss: Option<Loss>,
@@ -346,6 +350,7 @@ impl Report {
             apart: None,
             staleness: measures::staleness(history),
             availability: measures::availability(history),
+            worst_outage: OutageReport::worst(history),
             loss: facts.loss,
             divergence: facts.divergence.filter(|it| it.keys > 0),
             storage: facts.storage.iter().map(StorageReport::new).collect(),

@@ -33,7 +33,7 @@ impl StorageReport {
             let Measured::Replica(take) = entry.of else {
                 return None;
             };
-            let number = take(seen)?;
+            let number = entry.unit.round(take(seen)?);
             let number = match entry.unit {
                 Unit::Count | Unit::Bytes => Number::Whole(number),
                 Unit::Ratio => Number::Decimal(number as f64 / 1e3),

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use seedbed_checkers::history::{Function, History, Operation};
-use seedbed_checkers::measures::{Access, Outage, grouped, outages, outages_of, without_success};
+use seedbed_checkers::measures::{Access, grouped, without_success, worst_outage};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::Span;
 use seedbed_text::words::list;
@@ -71,22 +71,14 @@ fn loss(report: &Report) -> Option<String> {
     ))
 }
 
-/// Describes the longest outage that affected all operations. If an outage of only reads or only
-/// writes was much longer, describes that outage instead.
+/// Describes the longest outage, and whose it was.
 fn longest_outage(history: &History) -> Option<String> {
-    let longest = |outages: Vec<Outage>| outages.into_iter().max_by_key(Outage::length);
-    let total = longest(outages(history));
-    let much_longer = total.map_or(Span::ZERO, |it| it.length()) + NOTABLE_OUTAGE;
-    let (noun, outage) = [Access::Reads, Access::Writes]
-        .into_iter()
-        .filter_map(|access| Some((access.noun(), longest(outages_of(history, access))?)))
-        .filter(|(_, outage)| outage.length() >= much_longer)
-        .chain(total.map(|outage| ("operation", outage)))
-        .max_by_key(|(_, outage)| outage.length())?;
-    let outage = without_success(history, outage, Access::from_noun(noun));
+    let (outage, selection) = worst_outage(history)?;
+    let noun = selection.access.map_or("operation", Access::noun);
+    let outage = without_success(history, outage, selection);
     (outage.length() >= NOTABLE_OUTAGE).then(|| {
         format!(
-            "No {noun} succeeded for {}, from {} to {}.",
+            "No {noun}{selection} succeeded for {}, from {} to {}.",
             outage.length(),
             outage.from,
             outage.to

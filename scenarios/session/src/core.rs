@@ -23,6 +23,7 @@ use super::causality::CausalIndex;
 use super::changes::ChangeLog;
 use super::contents::final_state;
 use super::control::ClusterControl;
+use super::doubts::lagging_followers;
 use super::driver::Planned;
 use super::effects::{self, Input};
 use super::engine_events::EngineEvents;
@@ -76,6 +77,8 @@ pub(super) struct Core {
     pub(super) highlights: imbl::Vector<Arc<HighlightView>>,
     /// The number of acknowledged updates that are missing at the end, if it can be measured.
     pub(super) loss: Option<Loss>,
+    /// The lost updates that the history identifies.
+    pub(super) lost: Vec<OperationId>,
     /// Statistics on the typed words, once the run has finished.
     pub(super) typing: Option<Typing>,
     /// The differences between the replicas at the end, if they can be determined.
@@ -153,6 +156,7 @@ impl Core {
             seen_entries: sections::SeenEntries::default(),
             highlights: imbl::Vector::new(),
             loss: None,
+            lost: Vec::new(),
             typing: None,
             divergence: None,
             bounds: Arc::default(),
@@ -637,6 +641,7 @@ impl Core {
         let commits = |id| process(id)?.commits();
         self.lifecycle.commits = replicas.map(commits).collect();
         self.lifecycle.index = read_index(&plan.scenario, &*self.cluster).map(Arc::new);
+        self.lifecycle.lagging = lagging_followers(plan, self);
         let mut state = self.final_state(plan);
         let replicates_keys = plan.descriptor.replicates_keys;
         if replicates_keys && (state.unsettled.is_none() || awaits_repair) {
@@ -671,6 +676,7 @@ impl Core {
         self.met = judged.met;
         self.excuses = judged.excuses;
         self.loss = judged.loss;
+        self.lost = judged.lost;
         self.typing = judged.typing;
         self.divergence = judged.divergence.map(Arc::new);
         self.bounds = Arc::new(judge_bounds(plan, self));

@@ -8,10 +8,11 @@ use seedbed_view::view::{bytes, ticks};
 /// Returns the limit of a bound that a value is on the worse side of, if there is one. A bound can
 /// also state how bad a design is, and doing better than that misses nothing.
 pub fn missed_limit(bound: &Bound, number: u64) -> Option<u64> {
+    let round = |limit| bound.unit().round(limit);
     match Direction::of(bound.measure) {
-        _ if bound.times_that_of.is_some() => None,
-        Direction::LowerIsBetter => bound.at_most.filter(|it| number > *it),
-        Direction::HigherIsBetter => bound.at_least.filter(|it| number < *it),
+        _ if bound.times_that_of.is_some() || bound.is_fine() => None,
+        Direction::LowerIsBetter => bound.at_most.map(round).filter(|it| number > *it),
+        Direction::HigherIsBetter => bound.at_least.map(round).filter(|it| number < *it),
         Direction::Neutral => None,
     }
 }
@@ -22,13 +23,20 @@ pub fn measure_label(entry: &MeasureEntry, subject: &Subject) -> String {
     match subject {
         Subject::Run => name,
         Subject::Replica(replica) => format!("{name} of {replica}"),
-        Subject::Operations { function, load } => {
+        Subject::Operations {
+            function,
+            load,
+            site,
+        } => {
             let function = function.map(|it| if it == "execute" { "request" } else { it });
             let function = function.map_or(String::new(), |it| format!("{it} "));
             let load = load
                 .as_ref()
                 .map_or(String::new(), |it| format!(" of {it}"));
-            format!("{function}{name}{load}")
+            let site = site
+                .as_ref()
+                .map_or(String::new(), |site| format!(" from {site}"));
+            format!("{function}{name}{load}{site}")
         }
     }
 }

@@ -6,18 +6,25 @@
 //! | a lost update, an undone delete, a reused number, a user's own write missed elsewhere | the key in `intended` |
 //! | data that a checker cannot read, where something could have gone wrong | the key in `intended` |
 //! | a discarded write, a wrong query result, a node that stops, failures without a fault | a bound |
+//! | an outage that is still open at the end, lag or staleness that is still growing | a bound |
+
+mod growth;
+mod outages;
+mod steady;
 
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::{
     self, Judgement, Question, Terms, Verdict, Witness, object_sessions,
 };
 use seedbed_checkers::history::{Function, History, Operation, OperationId};
-use seedbed_checkers::measures::{self, grouped, plural};
+use seedbed_checkers::measures::{self, plural};
 use seedbed_model::families::additions::Harm;
 use seedbed_model::file::model::{Scenario, Step};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Fault, Instant, Syncs};
 
+pub(super) use self::growth::lagging_followers;
+use self::steady::Conditions;
 use super::excuses::is_tolerated_staleness;
 use super::lifecycle::Lifecycle;
 
@@ -26,16 +33,13 @@ pub const NO_SELF_STOP: &str = "no-self-stop";
 
 const ACROSS_DEVICES: &str = "read-your-writes-across-devices";
 
-/// The fewest failed requests that need a fault or a bound to account for them, if they are also a
-/// third of all.
-const FAILURES_MIN: u64 = 10;
-
 /// The measures whose bounds say how much unavailability is intended.
 const OF_UNAVAILABILITY: &[&str] = &[
     "longest-outage",
     "unserved-operations",
     "unavailable-time",
     "error-rate",
+    "availability",
     "goodput",
     "slo-attainment",
 ];
@@ -46,6 +50,7 @@ pub fn accepting_measure(check: &str) -> Option<&'static str> {
         "availability" | NO_SELF_STOP => Some("unserved-operations"),
         "no-discarded-conflict" => Some("discarded-writes"),
         "query-results" => Some("missing-entries"),
+        "bounded-staleness" => Some("stalest-read-time"),
         _ => None,
     }
 }
@@ -77,6 +82,11 @@ impl Doubts<'_> {
             return;
         }
         if is_built_in {
+            // Services have no majority, and their own checks cover recovery and backlogs.
+            if self.scenario.descriptor().replicates_keys && self.lifecycle.broke_off().is_none() {
+                self.doubt_open_outage();
+                self.doubt_growth();
+            }
             self.doubt_failures();
         }
         if let Some(unreadable) = unreadable {
@@ -167,25 +177,6 @@ impl Doubts<'_> {
         }
     }
 
-    /// Doubts a run in which many requests fail without a fault, whichever other checks hold.
-    fn doubt_failures(&mut self) {
-        let has_fault = self.lifecycle.faults.iter().any(|entry| entry.id.is_some());
-        let expects = |check: &str| check.starts_with("availability") || check == "recovery";
-        if has_fault || (self.scenario.expectations.iter()).any(|it| expects(it.check)) {
-            return;
-        }
-        let history = &self.lifecycle.history;
-        let never_begun = self.lifecycle.driver.never_begun_count(self.scenario);
-        let is_answered = |it: &&Operation| it.is_ok() || history.is_mismatch(it.id);
-        let served = history.operations().filter(is_answered).count() as u64;
-        let all = history.operation_count() as u64 + never_begun;
-        if all - served >= FAILURES_MIN.max(all.div_ceil(3)) {
-            let (failed, all) = (grouped(all - served), plural(all, "operation"));
-            let harm = format!("{failed} of {all} failed or got no answer, without any fault");
-            self.doubt_unbounded("availability", &[], OF_UNAVAILABILITY, &harm);
-        }
-    }
-
     /// Leaves `check` undecided, unless one of `reported_by` is violated or the file bounds one of
     /// the `measures`. Returns whether it did.
     fn doubt_unbounded(
@@ -200,12 +191,34 @@ impl Doubts<'_> {
         if self.verdicts.iter().any(reports) || is_bounded && !self.is_expected(check) {
             return false;
         }
+        self.ask_for_bound(check, measures, harm);
+        true
+    }
+
+    fn ask_for_bound(&mut self, check: &'static str, measures: &[&str], harm: &str) {
         let measures = measures[..measures.len().min(2)].join(" or ");
         self.set(
             check,
             format!("{harm}; if that is intended, set a bound on {measures}"),
         );
-        true
+    }
+
+    /// Returns whether the file has a bound on one of the `measures` that counts an operation.
+    fn is_bounded(&self, operation: &Operation, measures: &[&str]) -> bool {
+        self.scenario.bounds.iter().any(|bound| {
+            measures.contains(&bound.measure)
+                && bound
+                    .subject
+                    .selection()
+                    .includes(&self.lifecycle.history, operation)
+        })
+    }
+
+    fn conditions(&self) -> Conditions<'_> {
+        Conditions {
+            scenario: self.scenario,
+            lifecycle: self.lifecycle,
+        }
     }
 
     /// Runs the checks that the clients seem to rely on, although the design does not promise them.

@@ -255,6 +255,11 @@ impl Driver {
         self.turned_away + self.too_late + self.steps_to_come(scenario)
     }
 
+    /// Returns the number of a load's operations that have been due.
+    pub(super) fn due_count(&self, load: usize) -> u64 {
+        self.loads[load].count
+    }
+
     fn steps_to_come(&self, scenario: &Scenario) -> u64 {
         scenario.steps.len() as u64 - self.steps_come
     }

@@ -21,6 +21,7 @@ use std::panic::{AssertUnwindSafe, RefUnwindSafe, UnwindSafe};
 use bytes::Bytes;
 use seedbed_checkers::bounds::{RunSeen, Samples};
 use seedbed_checkers::checkers::interim::Losses;
+use seedbed_checkers::measures::Selection;
 use seedbed_hosts::Nodes;
 use seedbed_model::cluster::requests::Requests;
 use seedbed_model::cluster::{Call, Invoked, JournalEntry, disk_times, node_specs};
@@ -408,7 +409,9 @@ impl Play {
         );
         let run = RunSeen {
             history: &lifecycle.history,
-            never_begun: lifecycle.driver.never_begun_count(&plan.scenario),
+            selection: Selection::default(),
+            never_begun: &lifecycle.never_begun(&plan.scenario),
+            lost: &judged.lost,
             loss: judged.loss,
             typing: judged.typing,
             apart: None,

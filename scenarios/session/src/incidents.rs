@@ -12,12 +12,12 @@ use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::checkers::story::{object, the_update};
 use seedbed_checkers::checkers::{self, CatalogEntry, Terms, dataflow};
 use seedbed_checkers::history::{Function, History, Operation, Value};
-use seedbed_checkers::measures::{self, Access, Outage};
+use seedbed_checkers::measures::{self, Outage, Selection};
 use seedbed_model::file::model::Scenario;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_ordered::SortedMap;
 use seedbed_report::roles::label_when_deposed;
-use seedbed_sim::{EventId, Fault, Instant};
+use seedbed_sim::{EventId, Fault, Instant, Span};
 use seedbed_view::view::{AnomalyView, IncidentKind, IncidentView};
 
 use super::Session;
@@ -63,16 +63,15 @@ pub fn checker_name(guarantee: &str) -> &str {
     guarantee.split(' ').next().unwrap_or(guarantee)
 }
 
-/// Returns the outages that are relevant to an availability guarantee. Each is paired with the
-/// class of operations that it affects, or `None` if it affects all operations.
-pub fn outages_for(history: &History, guarantee: &str) -> Vec<(Outage, Option<Access>)> {
-    match checkers::find(checker_name(guarantee)).and_then(CatalogEntry::restriction) {
-        Some((_, access)) => measures::outages_of(history, access)
-            .into_iter()
-            .map(|outage| (outage, Some(access)))
-            .collect(),
-        None => measures::all_outages(history),
-    }
+/// Returns the outages that are relevant to an availability guarantee, each with the operations that
+/// it affects. An outage of only one group is relevant if it is longer than `limit`.
+pub fn outages_for<'a>(
+    history: &'a History,
+    guarantee: &str,
+    limit: Span,
+) -> Vec<(Outage, Selection<'a>)> {
+    let restriction = checkers::find(checker_name(guarantee)).and_then(CatalogEntry::restriction);
+    measures::outages_by_group(history, restriction.map(|(_, access)| access), limit)
 }
 
 impl Collector<'_> {
@@ -159,15 +158,15 @@ impl Collector<'_> {
                 continue;
             };
             let label = expectation.terms.label(expectation.check);
-            for (outage, access) in outages_for(&run.history, &label) {
+            for (outage, selection) in outages_for(&run.history, &label, limit) {
                 if outage.length() > limit
-                    && let Some(moment) = outage_start(run, outage, access)
+                    && let Some(moment) = outage_start(run, outage, selection)
                 {
                     let incident = self.add(
                         moment,
                         &format!(
-                            "no {} was served for {}",
-                            access.map_or("request", Access::noun),
+                            "no {}{selection} was served for {}",
+                            selection.noun(),
                             outage.length()
                         ),
                     );
@@ -274,10 +273,12 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
             at(IncidentKind::NoRecovery, halt)
         }
         ("liveness", _) => at(IncidentKind::NoRecovery, Some(failed_recovery(run))),
-        (check, _) if check.starts_with("availability") => outages_for(&run.history, check)
-            .into_iter()
+        (check, _) if check.starts_with("availability") => (run.scenario.expectations.iter())
+            .filter_map(|expectation| expectation.terms.outage)
+            .chain([Span::MAX])
+            .flat_map(|limit| outages_for(&run.history, check, limit))
             .find(|(outage, _)| outage.to == finding.at)
-            .and_then(|(outage, access)| outage_start(run, outage, access))
+            .and_then(|(outage, selection)| outage_start(run, outage, selection))
             .or_else(|| Some(unserved(run, witness().min_by_key(|it| it.id)?)))
             .unwrap_or_else(|| at_reply(IncidentKind::Outage)),
         ("durability", Some(last)) if last.executes() && run.losing_failover(last).is_none() => {
@@ -537,10 +538,10 @@ fn sibling_excess(run: &Recording<'_>, key: &str, limit: u64) -> Option<TraceEve
 fn outage_start<'a>(
     run: &'a Recording<'_>,
     outage: Outage,
-    access: Option<Access>,
+    selection: Selection<'_>,
 ) -> Option<Moment<'a>> {
     let Outage { from, to } = outage;
-    let is_affected = |it: &Operation| access.is_none_or(|access| access.includes(it));
+    let is_affected = |it: &Operation| selection.includes(&run.history, it);
     let requests = || {
         run.history
             .operations()

@@ -10,7 +10,7 @@ use seedbed_checkers::checkers::{
     self, Coverage, Disturbance, FinalState, Judgement, Level, Model, NullRead, Question, Setting,
     Terms, Verdict, judge_final,
 };
-use seedbed_checkers::history::History;
+use seedbed_checkers::history::{History, OperationId};
 use seedbed_checkers::measures::{self, Divergence, Loss, Typing};
 use seedbed_model::families::checks::{FinishedRun, Judged, Support};
 use seedbed_model::file::model::{Expectation, ExpectedVerdict, Scenario, Writes};
@@ -151,6 +151,8 @@ pub(super) struct FinalJudgement {
     pub(super) met: Vec<Option<bool>>,
     /// The acknowledged updates that the run lost.
     pub(super) loss: Option<Loss>,
+    /// Those of them that the history identifies.
+    pub(super) lost: Vec<OperationId>,
     /// See [`Judged::support`].
     pub(super) support: Vec<(&'static str, Support)>,
     /// See [`Judged::clues`].
@@ -291,9 +293,10 @@ pub(super) fn judge(
         .filter(|it| it.kept < it.words)
         .and_then(|_| measures::lost_words(&lifecycle.history, state, &loads))
         .unwrap_or(0);
-    let loss = judged
-        .loss
-        .or_else(|| measures::loss_with(of_keys.history, state, losses));
+    let lost = (judged.loss.is_none())
+        .then(|| measures::lost_updates(of_keys.history, state, losses))
+        .flatten();
+    let loss = (lost.as_ref()).map_or(judged.loss, |lost| Some(Loss::of(of_keys.history, lost)));
     let loss = loss.filter(|_| plan.scenario.why_withheld("durability").is_none());
     let loss = loss.map(|loss| Loss {
         lost: loss.lost.max(lost_words).min(loss.acknowledged),
@@ -308,6 +311,7 @@ pub(super) fn judge(
         met: met(&plan.scenario, &lifecycle.history, &verdicts, &support),
         verdicts,
         loss,
+        lost: lost.unwrap_or_default(),
         support,
         clues: judged.clues,
         typing,

@@ -13,11 +13,12 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_checkers::bounds::NeverBegun;
 use seedbed_checkers::checkers::global_index::Entries;
 use seedbed_checkers::checkers::{FinalState, Ladder, Question, Setting, Verdict};
-use seedbed_checkers::history::History;
+use seedbed_checkers::history::{History, Origin, SessionId};
 use seedbed_model::cluster::{Abort, Answer, Call, Invoked, Journal};
-use seedbed_model::file::model::Scenario;
+use seedbed_model::file::model::{Client, Scenario};
 use seedbed_protocols::inspect::Rest;
 use seedbed_search::Panic;
 use seedbed_sim::{Fault, FaultId, Instant, NodeId, RequestId, Seed, Span};
@@ -114,7 +115,10 @@ pub(super) struct Lifecycle {
     pub(super) invariants: Vec<Verdict>,
     pub(super) faults: Vec<FaultEntry>,
     /// The nodes that had halted themselves when settling began.
-    halted: Vec<NodeId>,
+    pub(super) halted: Vec<NodeId>,
+    /// The followers whose lag was still growing when the loads ended, each with that lag. The host
+    /// supplies them when the run has ended.
+    pub(super) lagging: Vec<(NodeId, Span)>,
     pub(super) open: Operations,
     /// The [write tags](seedbed_protocols::inspect::Inspect::write_tags) of each replica, which the
     /// host supplies when the run has ended.
@@ -142,7 +146,13 @@ impl Lifecycle {
         let asked = scenario.expectations.iter();
         let asked: Vec<_> = asked.map(|it| (it.check, it.terms)).collect();
         let family = scenario.family();
-        let mut history = History::new().with_set_merge(family.descriptor().set_merge);
+        let origin = |client: &Client| Origin {
+            load: client.load.map(|load| scenario.loads[load].name.clone()),
+            site: Some(client.site.clone()).filter(|site| !site.is_empty()),
+        };
+        let mut history = History::new()
+            .with_set_merge(family.descriptor().set_merge)
+            .with_origins(scenario.clients.iter().map(origin).collect());
         if family.descriptor().statements_only_read {
             history = history.with_read_only_statements();
         }
@@ -158,6 +168,7 @@ impl Lifecycle {
             invariants: Vec::new(),
             faults: FaultEntry::all(scenario),
             halted: Vec::new(),
+            lagging: Vec::new(),
             open: Operations::default(),
             write_tags: Vec::new(),
             commits: Vec::new(),
@@ -186,6 +197,24 @@ impl Lifecycle {
             Ending::TimeStandsStill | Ending::Panicked(_) | Ending::Aborted(_)
         );
         is_so.then(|| ending.to_string())
+    }
+
+    /// Counts the operations of a finished run that were due but never started.
+    pub(super) fn never_begun(&self, scenario: &Scenario) -> NeverBegun {
+        let total = self.driver.never_begun_count(scenario);
+        let mut by_load = Vec::new();
+        for (index, load) in scenario.loads.iter().enumerate().filter(|_| total > 0) {
+            let begun = self
+                .history
+                .operations()
+                .filter(|one| *one.load == *load.name);
+            let missing = self
+                .driver
+                .due_count(index)
+                .saturating_sub(begun.count() as u64);
+            by_load.push((SessionId(load.clients.start as u32), missing.min(total)));
+        }
+        NeverBegun { total, by_load }
     }
 
     pub(super) fn has_panicked(&self) -> bool {

@@ -114,6 +114,7 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
             ProofDetail::AsFound => verdicts(plan, core),
         },
         loss: core.loss,
+        lost: Vec::new(),
         typing: core.typing,
         divergence: core.divergence.as_deref().cloned(),
     };

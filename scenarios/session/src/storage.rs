@@ -4,6 +4,7 @@ use seedbed_checkers::bounds::{
     DiskSeen, LagSeen, LogSeen, LsmSeen, ReplicaSeen, RunSeen, StartSeen, StorageSeen, Traffic,
     TreeSeen,
 };
+use seedbed_checkers::measures::Selection;
 use seedbed_protocols::inspect::{Inspect, StorageStatus};
 use seedbed_protocols::storage::Structure;
 use seedbed_protocols::storage::lsm::LsmShape;
@@ -31,7 +32,9 @@ pub(super) fn look<T>(plan: &Plan, core: &Core, measure: impl FnOnce(&RunSeen<'_
     let failovers = failovers(plan, core);
     measure(&RunSeen {
         history: &core.lifecycle.history,
-        never_begun: core.lifecycle.driver.never_begun_count(&plan.scenario),
+        selection: Selection::default(),
+        never_begun: &core.lifecycle.never_begun(&plan.scenario),
+        lost: &core.lost,
         loss: core.loss,
         typing: core.typing,
         apart: core.apart.measured(core.cluster.now()),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use seedbed_checkers::bounds::Bound;
 use seedbed_checkers::history::{History, Operation};
-use seedbed_checkers::measures::{self, Access, Outage, WrongQuery, without_success};
+use seedbed_checkers::measures::{self, Outage, Selection, WrongQuery, without_success};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{EventId, Instant, Span, TraceLevel};
 use seedbed_text::words::list;
@@ -26,8 +26,9 @@ pub(super) fn symptoms(plan: &Plan, core: &Core, run: &dyn Session) -> Vec<Arc<I
         return Vec::new();
     }
     let history = &core.lifecycle.history;
-    let outages = measures::all_outages(history).into_iter();
-    let mut all = Vec::from_iter(outages.filter_map(|(it, access)| outage(core, it, access)));
+    let outages = measures::outages_by_group(history, None, OUTAGE_MIN).into_iter();
+    let mut all =
+        Vec::from_iter(outages.filter_map(|(one, selection)| outage(core, one, selection)));
     let wrong = measures::wrong_queries(history);
     all.extend(wrong.iter().filter_map(|it| wrong_result(history, it)));
     let bounds = plan.scenario.bounds.iter().zip(&*core.bounds);
@@ -52,22 +53,22 @@ fn symptom(kind: IncidentKind, (at, event): (Instant, EventId), summary: String)
 
 /// Places an outage at its end, where a picture of the run so far shows all of it. A period in which
 /// requests were only slow does not count.
-fn outage(core: &Core, outage: Outage, access: Option<Access>) -> Option<IncidentView> {
+fn outage(core: &Core, outage: Outage, selection: Selection<'_>) -> Option<IncidentView> {
     if outage.length() < OUTAGE_MIN {
         return None;
     }
     let is_affected = |it: &&Operation| {
         let ended_at = it.completed.as_ref().map_or(Instant::NEVER, |it| it.at);
-        let is_included = access.is_none_or(|access| access.includes(it));
+        let is_included = selection.includes(&core.lifecycle.history, it);
         is_included && !it.is_ok() && it.intended_at <= outage.to && ended_at > outage.from
     };
     let first = core.lifecycle.history.operations().find(is_affected)?;
     let trace = core.cluster.trace();
     let last = EventId(trace.first_at(outage.to + Span::from_nanos(1)).0 - 1);
-    let outage = without_success(&core.lifecycle.history, outage, access);
+    let outage = without_success(&core.lifecycle.history, outage, selection);
     let summary = format!(
-        "no {} was served for {}, since {}",
-        access.map_or("request", Access::noun),
+        "no {}{selection} was served for {}, since {}",
+        selection.noun(),
         ticks::short(outage.length()),
         outage.from
     );

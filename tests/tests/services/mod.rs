@@ -42,6 +42,7 @@ fn measure(session: &dyn Session, name: &str) -> u64 {
         Measured::Operations(_) => Subject::Operations {
             function: None,
             load: None,
+            site: None,
         },
         _ => Subject::Run,
     };

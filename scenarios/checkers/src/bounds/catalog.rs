@@ -1,16 +1,17 @@
 //! The catalogue of named measures.
 
 use super::{
-    LogSeen, LsmSeen, MeasureEntry, ReplicaSeen, RunSeen, StartSeen, StorageSeen, TreeSeen, Unit,
+    Filters, LogSeen, LsmSeen, MeasureEntry, ReplicaSeen, RunSeen, StartSeen, StorageSeen,
+    TreeSeen, Unit,
 };
 use crate::failovers::Failover;
-use crate::measures::{self, Availability, Outage, Staleness};
+use crate::measures::{self, Availability, Selection, Staleness};
 use seedbed_sim::Span;
 
 use Measured::{Operations, Replica, Run};
 
 /// The kind of subject that a measure applies to, with the function that computes it. The function
-/// returns `None` if the measure is not meaningful.
+/// gives a ratio in millionths, and returns `None` if the measure is not meaningful.
 #[derive(Clone, Copy, Debug)]
 pub enum Measured {
     /// A measure of the whole run.
@@ -43,6 +44,10 @@ const fn measure(
         about,
         unit,
         of,
+        filters: match of {
+            Operations(_) => Filters::GroupAndOperation,
+            Run(_) | Replica(_) => Filters::None,
+        },
     }
 }
 
@@ -67,8 +72,8 @@ pub const CATALOG: &[MeasureEntry] = &[
     count(
         "acknowledged-writes-lost",
         "acknowledged writes and deletes that no replica reflects at the end",
-        Run(|run| run.loss.map(|loss| loss.lost)),
-    ),
+        Run(|run| run.lost_count()),
+    ).with(Filters::Group),
     count(
         "differing-keys",
         "keys, or table rows, on which replicas differ at the end",
@@ -77,12 +82,12 @@ pub const CATALOG: &[MeasureEntry] = &[
     ratio(
         "words-kept",
         "the share of typed words that appear exactly once in the final text",
-        Run(|run| run.typing.and_then(|it| thousandths(it.kept, it.words))),
+        Run(|run| run.typing.and_then(|it| millionths(it.kept, it.words))),
     ),
     ratio(
         "words-together",
         "the share of a client's consecutive words that are still adjacent",
-        Run(|run| run.typing.and_then(|it| thousandths(it.together, it.pairs))),
+        Run(|run| run.typing.and_then(|it| millionths(it.together, it.pairs))),
     ),
     time(
         "longest-time-apart",
@@ -97,47 +102,47 @@ pub const CATALOG: &[MeasureEntry] = &[
     time(
         "longest-outage",
         "the longest period in which clients tried and none was served, or all their reads or all their writes failed",
-        Run(|run| Some(availability(run).longest_outage_ns)),
-    ),
+        Run(|run| of_worst_group(run, |outages| outages.longest_outage_ns)),
+    ).with(Filters::GroupAndOperation),
     count(
         "outages",
         "the number of such periods",
-        Run(|run| Some(availability(run).outages)),
-    ),
+        Run(|run| of_worst_group(run, |outages| outages.outages)),
+    ).with(Filters::GroupAndOperation),
     time(
         "unavailable-time",
         "the total length of all outages",
-        Run(|run| Some(availability(run).unavailable_ns)),
-    ),
+        Run(|run| of_worst_group(run, |outages| outages.unavailable_ns)),
+    ).with(Filters::GroupAndOperation),
     count(
         "unserved-operations",
         "operations that were refused, have an unknown outcome, or never began",
         Run(|run| Some(run.operations().1)),
-    ),
+    ).with(Filters::Group),
     count(
         "operations-never-begun",
         "operations still waiting for a free client when the run ended",
-        Run(|run| Some(run.never_begun)),
-    ),
+        Run(|run| Some(run.never_begun.count(run.history, run.selection))),
+    ).with(Filters::Group),
     ratio(
         "stale-reads",
         "the share of stale reads, among the reads whose write is known",
-        Run(|run| measures::staleness(run.history).and_then(|it| thousandths(it.stale, it.reads))),
-    ),
+        Run(|run| staleness(run).and_then(|it| millionths(it.stale, it.reads))),
+    ).with(Filters::Group),
     count(
         "stalest-read-versions",
         "how many newer updates the stalest read missed",
         Run(|run| stalest(run, |it| it.versions.max)),
-    ),
+    ).with(Filters::Group),
     time(
         "stalest-read-time",
         "how long the stalest read had been out of date",
         Run(|run| stalest(run, |it| it.time_us.max * 1_000)),
-    ),
+    ).with(Filters::Group),
     ratio(
         "messages-per-operation",
         "messages sent by all nodes, including clients, per acknowledged operation",
-        Run(|run| thousandths(run.sent?.messages, run.operations().0)),
+        Run(|run| millionths(run.sent?.messages, run.operations().0)),
     ),
     bytes(
         "sent-bytes-per-operation",
@@ -282,17 +287,17 @@ pub const CATALOG: &[MeasureEntry] = &[
     ratio(
         "write-amplification",
         "bytes that the engine wrote per byte that it was given",
-        Replica(|it| storage(it, |it| thousandths(it.written_bytes, it.user_bytes))),
+        Replica(|it| storage(it, |it| millionths(it.written_bytes, it.user_bytes))),
     ),
     ratio(
         "read-amplification",
         "bytes that the engine read per byte that it returned",
-        Replica(|it| storage(it, |it| thousandths(it.read_bytes, it.answered_bytes))),
+        Replica(|it| storage(it, |it| millionths(it.read_bytes, it.answered_bytes))),
     ),
     ratio(
         "space-amplification",
         "bytes of files per byte of live data, if the engine knows",
-        Replica(|it| storage(it, |it| thousandths(it.stored_bytes, it.live_bytes?))),
+        Replica(|it| storage(it, |it| millionths(it.stored_bytes, it.live_bytes?))),
     ),
     bytes(
         "written-bytes",
@@ -357,7 +362,7 @@ pub const CATALOG: &[MeasureEntry] = &[
     ratio(
         "block-reads-per-get",
         "blocks fetched per answered read (LSM tree)",
-        Replica(|it| thousandths(lsm(it, |it| it.block_reads)?, it.reads)),
+        Replica(|it| millionths(lsm(it, |it| it.block_reads)?, it.reads)),
     ),
     count(
         "bloom-useful",
@@ -372,13 +377,13 @@ pub const CATALOG: &[MeasureEntry] = &[
                 lsm(it, |it| it.filter_denied)?,
                 lsm(it, |it| it.filter_misled)?,
             );
-            thousandths(misled, denied + misled)
+            millionths(misled, denied + misled)
         }),
     ),
     ratio(
         "fill",
         "how full the pages in use are (B-trees)",
-        Replica(|it| tree(it, |it| Some(it.fill_per_mille))),
+        Replica(|it| tree(it, |it| Some(it.fill_per_mille * 1_000))),
     ),
     count(
         "pages",
@@ -422,26 +427,29 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
 ];
 
-/// Returns the function that computes an outage measure from the availability of only reads or only
-/// writes. Returns `None` if `name` is not an outage measure.
-pub(super) fn of_availability(name: &str) -> Option<fn(Availability) -> u64> {
-    match name {
-        "longest-outage" => Some(|it| it.longest_outage_ns),
-        "outages" => Some(|it| it.outages),
-        "unavailable-time" => Some(|it| it.unavailable_ns),
-        _ => None,
-    }
+/// Returns the highest value of an outage measure for the selected clients, or any group among them.
+fn of_worst_group(run: &RunSeen<'_>, take: fn(Availability) -> u64) -> Option<u64> {
+    let of_group = |group: Selection<'_>| {
+        let outages = measures::selected_outages(run.history, group).into_iter();
+        take(Availability::of(&Vec::from_iter(
+            outages.map(|(outage, _)| outage),
+        )))
+    };
+    run.selection
+        .and_groups(run.history)
+        .into_iter()
+        .map(of_group)
+        .max()
 }
 
-fn availability(run: &RunSeen<'_>) -> Availability {
-    let outages = measures::all_outages(run.history).into_iter();
-    Availability::of(&outages.map(|(outage, _)| outage).collect::<Vec<Outage>>())
-}
-
-/// Returns the ratio of `number` to `of`, in thousandths.
-pub(super) fn thousandths(number: u64, of: u64) -> Option<u64> {
-    let thousandths = (u128::from(number) * 1000).checked_div(u128::from(of))?;
-    Some(u64::try_from(thousandths).unwrap_or(u64::MAX))
+/// Returns the ratio of `number` to `of`, in millionths. It is zero only if `number` is.
+pub(super) fn millionths(number: u64, of: u64) -> Option<u64> {
+    let millionths = (u128::from(number) * 1_000_000).checked_div(u128::from(of))?;
+    Some(
+        u64::try_from(millionths)
+            .unwrap_or(u64::MAX)
+            .max(number.min(1)),
+    )
 }
 
 /// Returns the latency quantile at `per_mille` thousandths, by the nearest-rank method.
@@ -450,9 +458,13 @@ fn quantile(ascending: &[u64], per_mille: usize) -> Option<u64> {
     ascending.get(rank.checked_sub(1)?).copied()
 }
 
+fn staleness(run: &RunSeen<'_>) -> Option<Staleness> {
+    measures::staleness_of(run.history, run.selection)
+}
+
 /// Computes a staleness measure, if the run has any reads whose staleness can be measured.
 fn stalest(run: &RunSeen<'_>, take: fn(&Staleness) -> u64) -> Option<u64> {
-    let staleness = measures::staleness(run.history)?;
+    let staleness = staleness(run)?;
     (staleness.reads > 0).then(|| take(&staleness))
 }
 

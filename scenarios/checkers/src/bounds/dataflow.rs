@@ -2,7 +2,7 @@
 //!
 //! A sample that is named after a check counts its violations.
 
-use super::catalog::thousandths;
+use super::catalog::millionths;
 use super::samples::{commits, commits_per_second, count, share, time};
 use super::{ProtocolMeasure, Samples, Unit};
 use crate::measures::dataflow::{
@@ -25,23 +25,27 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
         "the share of requests that were not acknowledged",
         |_, history| {
             let all = history.operation_count() as u64;
-            thousandths(all - commits(history), all)
+            millionths(all - commits(history), all)
         },
     )
+    .of_any_protocol(|run| {
+        let (served, begun) = run.begun_operations();
+        millionths(begun - served, begun)
+    })
     .hidden_at(0),
     share(
         "slo-attainment",
         "the share of requests that were acknowledged within the latency of the `slo`",
         |it, _| {
             let all = it.sum("slo-request");
-            thousandths(all - it.sum("slo-miss"), all)
+            millionths(all - it.sum("slo-miss"), all)
         },
     )
     .more_is_better(),
     share(
         "error-budget-used",
         "requests that missed the `slo`, relative to the number that it allows",
-        |it, _| thousandths(it.sum("slo-miss") * 1_000_000, it.sum("slo-millionths")),
+        |it, _| millionths(it.sum("slo-miss") * 1_000_000, it.sum("slo-millionths")),
     ),
     time(
         "recovery-time",
@@ -56,7 +60,7 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
         "attempts per call, including retries and hedges",
         |it, _| {
             let (all, extra) = (it.sum("attempt"), it.sum("retry") + it.sum("hedge"));
-            thousandths(all, all.saturating_sub(extra))
+            millionths(all, all.saturating_sub(extra))
         },
     )
     .counts("attempts per call")
@@ -96,7 +100,7 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
     share(
         "wait-probability",
         "the share of requests that had to wait for a worker",
-        |it, _| thousandths(it.sum("waited"), it.sum("handled")),
+        |it, _| millionths(it.sum("waited"), it.sum("handled")),
     )
     .hidden_at(0),
     count(
@@ -231,7 +235,7 @@ pub const DATAFLOW_MEASURES: &[ProtocolMeasure] = &[
     share(
         "cache-hit-rate",
         "the share of the reads of caches that found a record",
-        |it, _| thousandths(it.sum("cache-hit"), it.sum("cache-read")),
+        |it, _| millionths(it.sum("cache-hit"), it.sum("cache-read")),
     )
     .more_is_better(),
     count(

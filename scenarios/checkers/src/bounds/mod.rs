@@ -11,6 +11,7 @@
 //!   measure = "latency-p99", operation = "write", load = "fill", at_most = "5ms"           for client operations
 //!   measure = "longest-outage", at_most = "200ms"                                          for the whole run
 //!   measure = "longest-outage", operation = "write", at_most = "1s"                        for writes only
+//!   measure = "availability", site = "eu", at_least = 0.9995                               for one group of clients
 //! ```
 //!
 //! | subject | data used |
@@ -25,7 +26,8 @@
 //! bounds do look inside replicas, because they concern costs rather than guarantees.
 //!
 //! All values are integers that represent counts, bytes, thousandths or nanoseconds. They are
-//! therefore the same on every platform, and it is always clear whether a bound is met.
+//! therefore the same on every platform, and it is always clear whether a bound is met. Only bounds
+//! use the millionths in which ratios are computed.
 
 mod catalog;
 mod dataflow;
@@ -39,7 +41,7 @@ use std::fmt;
 
 use seedbed_sim::Span;
 
-use crate::measures::{Access, availability_of, grouped};
+use crate::measures::{Access, Selection, grouped};
 
 pub use catalog::{CATALOG, Measured, all, find};
 pub use dataflow::DATAFLOW_MEASURES;
@@ -47,8 +49,8 @@ pub use dataflow::DATAFLOW_MEASURES;
 pub use direction::Direction;
 pub use samples::*;
 pub use seen::{
-    Apart, DiskSeen, LagSeen, LogSeen, LsmSeen, ReplicaSeen, RunSeen, StartSeen, StorageSeen,
-    Traffic, TreeSeen,
+    Apart, DiskSeen, LagSeen, LogSeen, LsmSeen, NeverBegun, ReplicaSeen, RunSeen, StartSeen,
+    StorageSeen, Traffic, TreeSeen,
 };
 
 /// An entry in the catalogue of measures.
@@ -62,14 +64,30 @@ pub struct MeasureEntry {
     pub unit: Unit,
     /// The kind of subject that the measure applies to, and the function that computes it.
     pub of: Measured,
+    /// The ways in which the measure can be restricted to some of the clients' operations.
+    pub filters: Filters,
 }
 
 impl MeasureEntry {
-    /// Returns whether this is a measure of outages. Such a measure applies to the run, or to
-    /// [`Subject::Operations`] with `read` or `write`.
+    /// Returns whether this is a measure of outages.
     pub fn measures_outages(&self) -> bool {
-        catalog::of_availability(self.name).is_some()
+        ["longest-outage", "outages", "unavailable-time"].contains(&self.name)
     }
+
+    const fn with(self, filters: Filters) -> Self {
+        Self { filters, ..self }
+    }
+}
+
+/// The fields of [`Subject::Operations`] that a measure takes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Filters {
+    /// The measure is not about the clients' operations.
+    None,
+    /// A load and a site.
+    Group,
+    /// A load, a site and a kind of operation.
+    GroupAndOperation,
 }
 
 /// The unit of a measure.
@@ -83,6 +101,29 @@ pub enum Unit {
     Ratio,
     /// A duration in nanoseconds.
     Time,
+}
+
+impl Unit {
+    /// Converts a value as it is computed, or a limit, to this unit. That rounds a ratio down from
+    /// millionths to thousandths.
+    pub const fn round(self, exact: u64) -> u64 {
+        exact / self.grain()
+    }
+
+    const fn grain(self) -> u64 {
+        match self {
+            Self::Ratio => 1_000,
+            Self::Count | Self::Bytes | Self::Time => 1,
+        }
+    }
+
+    /// Formats a value as it is computed, or a limit.
+    fn exact_text(self, number: u64) -> String {
+        match self {
+            Self::Ratio => exact_decimal(number),
+            unit => Amount { number, unit }.to_string(),
+        }
+    }
 }
 
 /// A number and its unit.
@@ -109,12 +150,17 @@ impl fmt::Display for Amount {
 /// Formats thousandths as a decimal number with at least one digit after the point, such as `3.0`
 /// or `0.052`.
 pub fn decimal(thousandths: u64) -> String {
-    let fraction = format!("{:03}", thousandths % 1000);
+    exact_decimal(thousandths.saturating_mul(1_000))
+}
+
+/// Like [`decimal`], but for millionths.
+pub fn exact_decimal(millionths: u64) -> String {
+    let fraction = format!("{:06}", millionths % 1_000_000);
     let fraction = match fraction.trim_end_matches('0') {
         "" => "0",
         some => some,
     };
-    format!("{}.{fraction}", thousandths / 1000)
+    format!("{}.{fraction}", millionths / 1_000_000)
 }
 
 /// The subject to which a measure applies.
@@ -130,7 +176,27 @@ pub enum Subject {
         function: Option<&'static str>,
         /// The workload to which the operations must belong, if any.
         load: Option<String>,
+        /// The site that their clients must be in, if any.
+        site: Option<String>,
     },
+}
+
+impl Subject {
+    /// Returns the selected operations. A `function` other than `read` and `write` is ignored.
+    pub fn selection(&self) -> Selection<'_> {
+        match self {
+            Self::Run | Self::Replica(_) => Selection::default(),
+            Self::Operations {
+                function,
+                load,
+                site,
+            } => Selection {
+                access: function.and_then(Access::from_noun),
+                load: load.as_deref(),
+                site: site.as_deref(),
+            },
+        }
+    }
 }
 
 impl fmt::Display for Subject {
@@ -140,9 +206,14 @@ impl fmt::Display for Subject {
         match self {
             Self::Run => Ok(()),
             Self::Replica(name) => write!(f, " of {name}"),
-            Self::Operations { function, load } => {
+            Self::Operations {
+                function,
+                load,
+                site,
+            } => {
                 write!(f, " of {}s", function.unwrap_or("operation"))?;
-                load.iter().try_for_each(|load| write!(f, " of {load}"))
+                load.iter().try_for_each(|load| write!(f, " of {load}"))?;
+                site.iter().try_for_each(|site| write!(f, " from {site}"))
             }
         }
     }
@@ -155,10 +226,9 @@ pub struct Bound {
     pub measure: &'static str,
     /// The subject to measure.
     pub subject: Subject,
-    /// The replica to compare with, if any. The limits are then in thousandths of that replica's
-    /// value.
+    /// The replica to compare with, if any. The limits are then ratios to that replica's value.
     pub times_that_of: Option<String>,
-    /// The inclusive lower limit, in the measure's unit.
+    /// The inclusive lower limit, in the measure's unit. A ratio is in millionths.
     pub at_least: Option<u64>,
     /// The inclusive upper limit.
     pub at_most: Option<u64>,
@@ -180,6 +250,46 @@ impl Bound {
             None => self.entry().unit,
         }
     }
+
+    /// Returns whether a limit has more decimals than reports show.
+    pub fn is_fine(&self) -> bool {
+        let mut limits = [self.at_least, self.at_most].into_iter().flatten();
+        limits.any(|limit| !limit.is_multiple_of(self.unit().grain()))
+    }
+
+    /// Returns a missed bound with one limit moved, so that it admits a value of [`take_with`].
+    #[must_use]
+    pub fn widened(&self, rounded: u64) -> Self {
+        let (mut bound, grain) = (self.clone(), self.unit().grain());
+        let least = rounded.saturating_mul(grain);
+        if self.at_least.is_some_and(|limit| least < limit) {
+            bound.at_least = Some(least);
+        } else if grain > 1 && (self.is_fine() || self.entry().filters != Filters::None) {
+            bound.at_most = Some(least.saturating_add(grain));
+        } else {
+            bound.at_most = Some(least);
+        }
+        bound
+    }
+
+    /// Checks a value as it is computed. Returns whether the bound is met, and the value to show.
+    fn check(&self, exact: u64) -> (bool, u64) {
+        let is_within = |number: u64| {
+            self.at_least.is_none_or(|least| number >= least)
+                && self.at_most.is_none_or(|most| number <= most)
+        };
+        // Limits with three decimals apply to the ratio that reports show, but rounding must not
+        // hide a request that failed or was stale.
+        let rounded = exact - exact % self.unit().grain();
+        let hides_harm =
+            self.entry().filters != Filters::None && is_within(rounded) && !is_within(exact);
+        let value = if self.is_fine() || hides_harm {
+            exact
+        } else {
+            rounded
+        };
+        (is_within(value), value)
+    }
 }
 
 impl fmt::Display for Bound {
@@ -188,7 +298,7 @@ impl fmt::Display for Bound {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", self.measure, self.subject)?;
         let unit = self.unit();
-        let amount = |number: u64| Amount { number, unit };
+        let amount = |number: u64| unit.exact_text(number);
         match (self.at_least, self.at_most) {
             (Some(least), Some(most)) if least == most => write!(f, " is {}", amount(least))?,
             (Some(least), Some(most)) => {
@@ -226,40 +336,36 @@ pub fn judge_with(bound: &Bound, run: &RunSeen<'_>, samples: &Samples) -> BoundF
             found: format!("unbounded, because {reason}"),
         };
     }
-    let one = match take_with(bound.entry(), &bound.subject, run, samples) {
+    let (entry, unit) = (bound.entry(), bound.entry().unit);
+    let one = match take_exact(entry, &bound.subject, run, samples) {
         Ok(number) => number,
         Err(why) => return unmeasured(why),
     };
-    let unit = bound.entry().unit;
-    let number_told = Amount { number: one, unit };
     let Some(other) = &bound.times_that_of else {
+        let (is_met, value) = bound.check(one);
         return BoundFact {
-            met: Some(is_within(bound, one)),
-            found: number_told.to_string(),
+            met: Some(is_met),
+            found: unit.exact_text(value),
         };
     };
-    match take(bound.entry(), &Subject::Replica(other.clone()), run) {
-        Err(why) => unmeasured(why),
-        Ok(0) => unmeasured(format!("{other} has none")),
-        Ok(two) => {
-            let times = u128::from(one) * 1000 / u128::from(two);
-            let times = u64::try_from(times).unwrap_or(u64::MAX);
-            let of = Amount { number: two, unit };
-            BoundFact {
-                met: Some(is_within(bound, times)),
-                found: format!("{} times: {number_told} and {of}", decimal(times)),
-            }
-        }
+    let two = match take(entry, &Subject::Replica(other.clone()), run) {
+        Ok(number) => number,
+        Err(why) => return unmeasured(why),
+    };
+    let one = unit.round(one);
+    let Some(times) = catalog::millionths(one, two) else {
+        return unmeasured(format!("{other} has none"));
+    };
+    let (is_met, times) = bound.check(times);
+    let [one, two] = [one, two].map(|number| Amount { number, unit });
+    BoundFact {
+        met: Some(is_met),
+        found: format!("{} times: {one} and {two}", exact_decimal(times)),
     }
 }
 
 fn unmeasured(found: String) -> BoundFact {
     BoundFact { met: None, found }
-}
-
-fn is_within(bound: &Bound, number: u64) -> bool {
-    bound.at_least.is_none_or(|least| number >= least)
-        && bound.at_most.is_none_or(|most| number <= most)
 }
 
 /// Like [`take`], but also supports the measures that are computed from `samples`.
@@ -272,8 +378,7 @@ pub fn take_with(
     run: &RunSeen<'_>,
     samples: &Samples,
 ) -> Result<u64, String> {
-    let value = samples.value(entry.name, run.history);
-    value.map_or_else(|| take(entry, subject, run), Ok)
+    take_exact(entry, subject, run, samples).map(|exact| entry.unit.round(exact))
 }
 
 /// Computes a measure for a finished run.
@@ -284,21 +389,32 @@ pub fn take_with(
 /// # Panics
 /// Panics if the measure does not apply to this kind of subject.
 pub fn take(entry: &MeasureEntry, subject: &Subject, run: &RunSeen<'_>) -> Result<u64, String> {
-    if let Some(take) = catalog::of_availability(entry.name)
-        && let Subject::Operations { function, .. } = subject
-        && let Some(access) = function.and_then(Access::from_noun)
+    take_with(entry, subject, run, &Samples::default())
+}
+
+/// Like [`take_with`], but gives a ratio in millionths.
+fn take_exact(
+    entry: &MeasureEntry,
+    subject: &Subject,
+    run: &RunSeen<'_>,
+    samples: &Samples,
+) -> Result<u64, String> {
+    if entry.filters == Filters::None
+        && let Some(value) = samples.value(entry.name, run.history)
     {
-        let was_tried = run.history.operations().any(|it| access.includes(it));
-        return was_tried
-            .then(|| take(availability_of(run.history, access)))
-            .ok_or_else(|| format!("the run had no {}", access.noun()));
+        return Ok(value);
     }
+    let selection = subject.selection();
+    let run = &RunSeen { selection, ..*run };
     match (entry.of, subject) {
+        (Measured::Run(_), Subject::Operations { .. }) if run.selected().next().is_none() => {
+            Err(format!("the run had no {}{selection}", selection.noun()))
+        }
         (Measured::Run(take), _) => {
             take(run).ok_or_else(|| "it can't be measured in this run".to_owned())
         }
-        (Measured::Operations(take), Subject::Operations { function, load }) => {
-            let latencies = run.latencies(*function, load.as_deref());
+        (Measured::Operations(take), Subject::Operations { function, .. }) => {
+            let latencies = run.latencies(*function);
             take(&latencies).ok_or_else(|| "no such operation was acknowledged".to_owned())
         }
         (Measured::Replica(take), Subject::Replica(name)) => {

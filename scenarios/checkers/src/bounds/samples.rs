@@ -6,8 +6,8 @@
 use seedbed_ordered::SortedMap;
 use seedbed_sim::Span;
 
-use super::catalog::thousandths;
-use super::{DATAFLOW_MEASURES, MeasureEntry, Measured, Unit};
+use super::catalog::millionths;
+use super::{DATAFLOW_MEASURES, Filters, MeasureEntry, Measured, RunSeen, Unit};
 use crate::history::History;
 use crate::measures::dataflow::{Damage, DamageLog};
 use crate::measures::searches::wrong_results;
@@ -89,7 +89,7 @@ pub const TRANSACTION_MEASURES: &[ProtocolMeasure] = &[
     share(
         "abort-rate",
         "aborts as a share of aborts and acknowledged transactions",
-        |it, history| thousandths(it.sum("abort"), it.sum("abort") + commits(history)),
+        |it, history| millionths(it.sum("abort"), it.sum("abort") + commits(history)),
     ),
     count(
         "write-conflicts",
@@ -154,7 +154,7 @@ pub const PARTITION_MEASURES: &[ProtocolMeasure] = &[
         "busiest-node-share",
         "the share of all requests that the busiest node served",
         |it, _| {
-            thousandths(
+            millionths(
                 it.by_node("request").map(|it| it.sum).max()?,
                 it.sum("request"),
             )
@@ -207,7 +207,7 @@ pub const PARTITION_MEASURES: &[ProtocolMeasure] = &[
         Unit::Ratio,
         "query-fan-out",
         "the mean number of answers from partitions that a query combined",
-        |it, _| thousandths(it.sum("answer"), it.sum("query")),
+        |it, _| millionths(it.sum("answer"), it.sum("query")),
     )
     .counts("partitions per query"),
     count(
@@ -232,14 +232,18 @@ pub const PROGRAM_MEASURES: &[ProtocolMeasure] = &[
     share(
         "availability",
         "successful requests as a share of all requests",
-        |_, history| thousandths(commits(history), history.operation_count() as u64),
+        |_, history| millionths(commits(history), history.operation_count() as u64),
     )
+    .of_any_protocol(|run| {
+        let (served, begun) = run.begun_operations();
+        millionths(served, begun)
+    })
     .more_is_better(),
     ProtocolMeasure::new(
         Unit::Ratio,
         "msgs-per-op",
         "messages between servers, including services, per request",
-        |it, history| thousandths(it.sum("server-message"), history.operation_count() as u64),
+        |it, history| millionths(it.sum("server-message"), history.operation_count() as u64),
     ),
     ProtocolMeasure::new(
         Unit::Ratio,
@@ -247,7 +251,7 @@ pub const PROGRAM_MEASURES: &[ProtocolMeasure] = &[
         "all messages, including those of clients, per request",
         |it, history| {
             let all = it.sum("server-message") + it.sum("client-message");
-            thousandths(all, history.operation_count() as u64)
+            millionths(all, history.operation_count() as u64)
         },
     ),
     time(
@@ -302,6 +306,7 @@ impl ProtocolMeasure {
                 unit,
                 // The facts of a run do not include its samples.
                 of: Measured::Run(|_| None),
+                filters: Filters::None,
             },
             is_share: false,
             more_is_better: false,
@@ -312,6 +317,13 @@ impl ProtocolMeasure {
             shows_zero: false,
             take,
         }
+    }
+
+    /// Lets a scenario of any protocol bound the measure, for any selection of operations.
+    pub(super) const fn of_any_protocol(mut self, take: fn(&RunSeen<'_>) -> Option<u64>) -> Self {
+        self.entry.of = Measured::Run(take);
+        self.entry.filters = Filters::GroupAndOperation;
+        self
     }
 
     pub(super) const fn more_is_better(mut self) -> Self {
@@ -402,12 +414,15 @@ impl Samples {
         &'a self,
         history: &'a History,
     ) -> impl Iterator<Item = (&'static ProtocolMeasure, u64)> + 'a {
-        let value = |it: &'static ProtocolMeasure| Some((it, (it.take)(self, history)?));
+        let value = |it: &'static ProtocolMeasure| {
+            Some((it, it.entry.unit.round((it.take)(self, history)?)))
+        };
         let values = self.measures.iter().filter_map(value);
         values.filter(|(measure, value)| measure.hidden_at != Some(*value))
     }
 
-    /// Returns the value of the named measure, if the protocol has that measure.
+    /// Returns the value of the named measure, if the protocol has that measure. A ratio is in
+    /// millionths.
     #[doc(hidden)]
     pub fn value(&self, name: &str, history: &History) -> Option<u64> {
         let measure = self.measures.iter().find(|it| it.entry.name == name)?;
@@ -425,12 +440,12 @@ impl Samples {
         sums.fold(0, u64::saturating_add)
     }
 
-    /// Returns the highest ratio of two sums at one node, in thousandths.
+    /// Returns the highest ratio of two sums at one node, in millionths.
     pub(super) fn highest_share(&self, part: &'static str, whole: &'static str) -> Option<u64> {
         let wholes = self.totals.range((whole, 0)..=(whole, u32::MAX));
         let shares = wholes.filter_map(|((_, node), total)| {
             let part = self.totals.get(&(part, *node)).map_or(0, |it| it.sum);
-            thousandths(part, total.sum)
+            millionths(part, total.sum)
         });
         shares.max()
     }
@@ -468,7 +483,7 @@ fn hot_spot_share(history: &History) -> Option<u64> {
     };
     let windows = nodes.chunks_exact(50);
     let total = windows.len() as u64 * 50;
-    thousandths(windows.filter_map(busiest).sum(), total)
+    millionths(windows.filter_map(busiest).sum(), total)
 }
 
 pub(super) fn commits(history: &History) -> u64 {

@@ -4,19 +4,22 @@
 use seedbed_sim::Span;
 
 use crate::failovers::Failover;
-use crate::history::{History, Operation};
-use crate::measures::{Loss, Typing};
+use crate::history::{History, Operation, OperationId, SessionId};
+use crate::measures::{Loss, Selection, Typing};
 
 /// The facts about a finished run.
 #[derive(Clone, Copy, Debug)]
 pub struct RunSeen<'a> {
     /// The history of client operations.
     pub history: &'a History,
-    /// The number of scheduled operations that never started, because the run ended before a client
-    /// was free.
-    pub never_begun: u64,
+    /// The operations that count, for a measure with [`Filters`](super::Filters).
+    pub selection: Selection<'a>,
+    /// The scheduled operations that never started, because the run ended before a client was free.
+    pub never_begun: &'a NeverBegun,
     /// The count of acknowledged updates that were lost, if known.
     pub loss: Option<Loss>,
+    /// The lost updates. They are fewer than `loss` counts if the history cannot identify them all.
+    pub lost: &'a [OperationId],
     /// Statistics on what happened to the words that clients typed into texts, if they typed any.
     pub typing: Option<Typing>,
     /// The periods during which replicas had different contents. This applies only if replicas
@@ -37,18 +40,40 @@ impl RunSeen<'_> {
     /// unacknowledged operation was rejected, has an unknown outcome, or never started. The two
     /// numbers add up to the number of operations requested.
     pub fn operations(&self) -> (u64, u64) {
-        let all = self.history.operation_count() as u64 + self.never_begun;
-        let served = self.history.operations().filter(|it| it.is_ok()).count() as u64;
-        (served, all - served)
+        let (served, begun) = self.begun_operations();
+        (
+            served,
+            begun - served + self.never_begun.count(self.history, self.selection),
+        )
+    }
+
+    /// Returns the number of acknowledged operations and the number of all that began.
+    pub(super) fn begun_operations(&self) -> (u64, u64) {
+        let served = self.selected().filter(|operation| operation.is_ok());
+        (served.count() as u64, self.selected().count() as u64)
+    }
+
+    pub(super) fn selected(&self) -> impl Iterator<Item = &Operation> {
+        let operations = self.history.operations();
+        operations.filter(|operation| self.selection.includes(self.history, operation))
+    }
+
+    /// Returns the number of selected updates that were lost, if it is known.
+    pub(super) fn lost_count(&self) -> Option<u64> {
+        let all = self.loss?.lost;
+        if self.selection.is_of_everyone() || all == 0 {
+            return Some(all);
+        }
+        let lost = self.lost.iter().map(|id| self.history.operation(*id));
+        let selected = lost.filter(|update| self.selection.includes(self.history, update));
+        (self.lost.len() as u64 == all).then(|| selected.count() as u64)
     }
 
     /// Returns the latencies of acknowledged operations in ascending order, in nanoseconds from
     /// their intended start times.
-    pub fn latencies(&self, function: Option<&str>, load: Option<&str>) -> Vec<u64> {
-        let operations = self.history.operations().filter(|it| it.is_ok());
-        let asked = operations.filter(|it| {
-            function.is_none_or(|function| it.function.name() == function)
-                && load.is_none_or(|load| &*it.load == load)
+    pub(super) fn latencies(&self, function: Option<&str>) -> Vec<u64> {
+        let asked = self.selected().filter(|operation| {
+            operation.is_ok() && function.is_none_or(|name| operation.function.name() == name)
         });
         let mut latencies: Vec<u64> = asked
             .filter_map(Operation::latency)
@@ -56,6 +81,34 @@ impl RunSeen<'_> {
             .collect();
         latencies.sort_unstable();
         latencies
+    }
+}
+
+/// The numbers of scheduled operations that never started.
+#[derive(Clone, Debug, Default)]
+pub struct NeverBegun {
+    /// The number for all loads and scripted steps.
+    pub total: u64,
+    /// The number for each load, after the session of one of its clients.
+    pub by_load: Vec<(SessionId, u64)>,
+}
+
+impl NeverBegun {
+    /// Returns the number for the selected clients.
+    pub fn count(&self, history: &History, selection: Selection<'_>) -> u64 {
+        if selection.is_of_everyone() {
+            return self.total;
+        }
+        let is_selected = |session| {
+            history
+                .origin(session)
+                .is_some_and(|origin| selection.includes_client(origin))
+        };
+        let selected = self
+            .by_load
+            .iter()
+            .filter(|(session, _)| is_selected(*session));
+        selected.map(|(_, count)| count).sum()
     }
 }
 

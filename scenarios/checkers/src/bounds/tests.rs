@@ -30,7 +30,9 @@ fn replica(name: &str, user_bytes: u64, written_bytes: u64) -> ReplicaSeen {
 fn judged(bound: &Bound, replicas: &[ReplicaSeen]) -> (Option<bool>, String) {
     let run = RunSeen {
         history: &History::new(),
-        never_begun: 0,
+        selection: Selection::default(),
+        never_begun: &NeverBegun::default(),
+        lost: &[],
         loss: None,
         typing: None,
         apart: None,
@@ -55,12 +57,12 @@ fn a_bound_is_met_up_to_the_number_itself() {
     let all = [replica("a", 100, 321)];
     let mut it = bound("write-amplification", Subject::Replica("a".to_owned()));
     for (least, most, met) in [
-        (Some(3210), None, true),
-        (Some(3211), None, false),
-        (None, Some(3210), true),
-        (None, Some(3209), false),
-        (Some(3000), Some(4000), true),
-        (Some(4000), Some(5000), false),
+        (Some(3_210_000), None, true),
+        (Some(3_211_000), None, false),
+        (None, Some(3_210_000), true),
+        (None, Some(3_209_000), false),
+        (Some(3_000_000), Some(4_000_000), true),
+        (Some(4_000_000), Some(5_000_000), false),
     ] {
         (it.at_least, it.at_most) = (least, most);
         assert_eq!(judged(&it, &all), (Some(met), "3.21".to_owned()), "{it}");
@@ -76,14 +78,14 @@ fn one_replica_is_compared_with_another() {
     ];
     let mut it = bound("written-bytes", Subject::Replica("a".to_owned()));
     it.times_that_of = Some("b".to_owned());
-    it.at_least = Some(2500);
+    it.at_least = Some(2_500_000);
     assert_eq!(
         it.to_string(),
         "written-bytes of a is at least 2.5 times that of b"
     );
     let found = "2.5 times: 500 bytes and 200 bytes".to_owned();
     assert_eq!(judged(&it, &all), (Some(true), found.clone()));
-    it.at_least = Some(2501);
+    it.at_least = Some(2_501_000);
     assert_eq!(judged(&it, &all), (Some(false), found));
     it.times_that_of = Some("c".to_owned());
     assert_eq!(judged(&it, &all), (None, "c has none".to_owned()));
@@ -103,7 +105,9 @@ fn what_can_not_be_measured_is_not_judged() {
     }
     let run = RunSeen {
         history: &History::new(),
-        never_begun: 0,
+        selection: Selection::default(),
+        never_begun: &NeverBegun::default(),
+        lost: &[],
         loss: None,
         typing: None,
         apart: None,
@@ -121,6 +125,7 @@ fn what_can_not_be_measured_is_not_judged() {
         Subject::Operations {
             function: Some("write"),
             load: None,
+            site: None,
         },
     );
     slow.at_most = Some(1);
@@ -177,7 +182,12 @@ fn what_clients_were_not_given_is_measured_by_name() {
     let history = a_stale_read_and_an_outage();
     let mut run = RunSeen {
         history: &history,
-        never_begun: 3,
+        selection: Selection::default(),
+        never_begun: &NeverBegun {
+            total: 3,
+            by_load: Vec::new(),
+        },
+        lost: &[],
         loss: None,
         typing: None,
         apart: None,
@@ -213,5 +223,61 @@ fn what_clients_were_not_given_is_measured_by_name() {
     run.history = &nobody_read;
     for name in ["stale-reads", "stalest-read-versions", "stalest-read-time"] {
         assert_eq!(of(&run, name), None, "{name}");
+    }
+}
+
+#[test]
+fn rounding_hides_no_failure_and_limits_have_six_decimals() {
+    let mut sketch = Sketch::new();
+    for _ in 0..2_499 {
+        sketch.reads(0, None);
+    }
+    let refused = sketch.begin(0, write("a"));
+    sketch.fail(refused);
+    let run = RunSeen {
+        history: &sketch.history,
+        selection: Selection::default(),
+        never_begun: &NeverBegun::default(),
+        loss: None,
+        lost: &[],
+        typing: None,
+        apart: None,
+        sent: Some(Traffic {
+            messages: 2_500,
+            bytes: 0,
+        }),
+        failovers: None,
+        differing: None,
+        replicas: None,
+    };
+    for (measure, at_least, at_most, met, found) in [
+        ("availability", Some(999_500), None, true, "0.9996"),
+        ("availability", Some(999_900), None, false, "0.9996"),
+        ("availability", Some(999_000), None, true, "0.999"),
+        ("error-rate", None, Some(0), false, "0.0004"),
+        ("messages-per-operation", None, Some(1_000_000), true, "1.0"),
+        (
+            "messages-per-operation",
+            None,
+            Some(1_000_100),
+            false,
+            "1.0004",
+        ),
+    ] {
+        let bound = Bound {
+            at_least,
+            at_most,
+            ..bound(measure, Subject::Run)
+        };
+        let fact = judge(&bound, &run);
+        assert_eq!((fact.met, &*fact.found), (Some(met), found), "{bound}");
+        if !met {
+            let rounded = take(bound.entry(), &Subject::Run, &run).expect("it is measured");
+            assert_eq!(
+                judge(&bound.widened(rounded), &run).met,
+                Some(true),
+                "{bound}"
+            );
+        }
     }
 }

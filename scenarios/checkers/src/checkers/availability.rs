@@ -2,7 +2,7 @@
 //!
 //! The guarantee has three numeric limits, each of which is checked only if it is given:
 //! - `outage` is the maximum length of any [outage](crate::measures::availability), regardless of
-//!   the faults.
+//!   the faults. It applies to all clients together, and to each load and each site alone.
 //! - `recovery` is the time allowed for recovery after the last fault is lifted, which operators
 //!   call the RTO. Every operation that is sent after this time, and ends before the next fault
 //!   begins, must succeed. An operation that has been queued since the fault is checked according
@@ -12,7 +12,7 @@
 //!   applies to the whole history.
 //!
 //! Successful reads do not compensate for failed writes, or vice versa, so `outage` covers
-//! [both](all_outages). The check can also be [restricted](CatalogEntry::restricted_to) to reads or
+//! [both](crate::measures::all_outages). The check can also be [restricted](CatalogEntry::restricted_to) to reads or
 //! to writes, in which case it ignores all other operations.
 //!
 //! The check uses the history and the [times of faults](super::Disturbance). Like the operations
@@ -23,7 +23,7 @@ use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, Span};
 
 use crate::history::{Operation, OperationId};
-use crate::measures::{Access, Outage, all_outages, outages_of};
+use crate::measures::{Access, Outage, Selection, outages_by_group};
 
 use super::story::{clock, object, tell, user};
 use super::{CatalogEntry, Disturbance, JudgeKind, Question, Ruling, Term, Unsupported, Witness};
@@ -90,8 +90,7 @@ fn check_only(question: &Question<'_>, access: Option<Access>) -> Result<Ruling,
         )));
     }
     if terms.outage.is_none() && terms.recovery.is_none() && terms.failures.is_none() {
-        let longest = judge
-            .all_outages()
+        let longest = outages_by_group(question.history, access, Span::ZERO)
             .iter()
             .map(|(outage, _)| outage.length())
             .max()
@@ -134,34 +133,26 @@ impl<'a> Judge<'a> {
     }
 
     fn outages(&self, most: Span) -> Vec<Witness> {
-        self.all_outages()
+        outages_by_group(self.question.history, self.access, most)
             .into_iter()
             .filter(|(outage, _)| outage.length() > most)
-            .map(|(outage, access)| self.too_long(outage, access, most))
+            .map(|(outage, selection)| self.too_long(outage, selection, most))
             .collect()
     }
 
-    fn all_outages(&self) -> Vec<(Outage, Option<Access>)> {
+    fn too_long(&self, outage: Outage, selection: Selection<'_>, most: Span) -> Witness {
         let history = self.question.history;
-        match self.access {
-            Some(access) => outages_of(history, access)
-                .into_iter()
-                .map(|it| (it, self.access))
-                .collect(),
-            None => all_outages(history),
-        }
-    }
-
-    fn too_long(&self, outage: Outage, access: Option<Access>, most: Span) -> Witness {
         // Some of the outage's operations may have timed out only after service had resumed.
         let within = self.failed.iter().filter(|it| {
-            includes(access, it) && ended(it) >= outage.from && it.intended_at <= outage.to
+            selection.includes(history, it)
+                && ended(it) >= outage.from
+                && it.intended_at <= outage.to
         });
         let mut within: Vec<OperationId> = within.map(|it| it.id).collect();
         if within.is_empty() {
             // No operation failed, so the clients waited until the outage ended.
-            let hung = self.question.history.operations().filter(|it| {
-                includes(access, it)
+            let hung = history.operations().filter(|it| {
+                selection.includes(history, it)
                     && it.is_ok()
                     && it.invoked_at < outage.to
                     && ended(it) > outage.from
@@ -169,15 +160,19 @@ impl<'a> Judge<'a> {
             within.extend(hung.map(|it| it.id));
         }
         let reason = format!(
-            "From {} to {} no {} was served, an outage of {}; the limit is {most}: availability is violated.",
+            "From {} to {} no {}{selection} was served, an outage of {}; the limit is {most}: availability is violated.",
             outage.from,
             outage.to,
-            noun(access),
+            selection.noun(),
             outage.length()
         );
         let summary = format!(
             "{} was served for {}, with {} {} tried",
-            access.map_or_else(|| "nobody".to_owned(), |it| format!("no {}", it.noun())),
+            if selection == Selection::default() {
+                "nobody".to_owned()
+            } else {
+                format!("no {}{selection}", selection.noun())
+            },
             outage.length(),
             within.len(),
             if within.len() == 1 {

@@ -107,6 +107,15 @@ impl SetMerge {
     }
 }
 
+/// The load and the site that a session's client belongs to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Origin {
+    /// The name of the load, or `None` for a scripted client.
+    pub load: Option<String>,
+    /// The name of the site, if the client has one.
+    pub site: Option<String>,
+}
+
 /// The metadata stored alongside an operation, all of which is derived from the history.
 #[derive(Clone, Debug)]
 struct OperationMetadata {
@@ -157,6 +166,8 @@ pub struct History {
     /// Whether the store's statements are queries, which change nothing.
     statements_only_read: bool,
     labels: Labels,
+    /// The origin of each session, by its number. Empty if the origins are unknown.
+    origins: Arc<[Origin]>,
     omits_stories: bool,
     /// The planned and the actual accesses of each operation that is a transaction.
     accesses: Pages<[Option<Value>; 2]>,
@@ -188,6 +199,21 @@ impl History {
             statements_only_read: true,
             ..self
         }
+    }
+
+    /// Declares the origin of each session, in the order of their numbers.
+    #[must_use]
+    pub fn with_origins(self, origins: Arc<[Origin]>) -> Self {
+        Self { origins, ..self }
+    }
+
+    /// Returns the origin of a session, if it is known.
+    pub fn origin(&self, session: SessionId) -> Option<&Origin> {
+        self.origins.get(session.0 as usize)
+    }
+
+    pub(crate) fn origins(&self) -> &[Origin] {
+        &self.origins
     }
 
     /// Returns whether an operation is a statement that is known to change nothing.
@@ -240,6 +266,7 @@ impl History {
         let mut history = Self::new().with_set_merge(self.set_merge);
         history.mismatches.clone_from(&self.mismatches);
         history.set_labels(&self.labels);
+        history.origins.clone_from(&self.origins);
         for &event in self.events.iter() {
             match event {
                 HistoryEvent::Invoke(id) => {

@@ -41,7 +41,9 @@
 //!
 //! Successful reads can hide a write outage, and successful writes can hide a read outage. Each
 //! [`Access`] can therefore also be measured separately, as if the history contained no other
-//! operations. [`all_outages`] includes the outages that would otherwise be hidden.
+//! operations. [`all_outages`] includes the outages that would otherwise be hidden. In the same
+//! way, one group of clients can hide the outage of another, so each load and site is also measured
+//! alone ([`outages_by_group`]).
 //!
 //! The recovery time objective (RTO) used by operators is a bound on the longest outage that
 //! clients see.
@@ -50,6 +52,7 @@ use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_sim::{Instant, Span};
 use serde::{Deserialize, Serialize};
 
+use super::Selection;
 use crate::history::{Completion, Function, History, Operation, OperationId, SessionId};
 
 /// An operation has hung if it took more than this multiple of the median latency for its kind, and
@@ -140,12 +143,12 @@ pub fn availability_of(history: &History, access: Access) -> Availability {
 
 /// Returns all outages of a closed history in chronological order. Takes O(n log n) time.
 pub fn outages(history: &History) -> Vec<Outage> {
-    outages_among(history, None)
+    outages_among(history, Selection::default())
 }
 
 /// Like [`outages`], but considers only reads or only writes.
 pub fn outages_of(history: &History, access: Access) -> Vec<Outage> {
-    outages_among(history, Some(access))
+    outages_among(history, Selection::default().with(Some(access)))
 }
 
 /// Returns the [`outages`] together with any hidden outages that affect only reads or only writes,
@@ -156,12 +159,91 @@ pub fn outages_of(history: &History, access: Access) -> Vec<Outage> {
 /// those complete outages in the result. Writes that are merely late while reads continue do not
 /// count as a hidden outage.
 pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
-    let total: Vec<Interval> = outages(history).into_iter().map(Interval::from).collect();
+    selected_outages(history, Selection::default())
+}
+
+/// Returns [all outages](all_outages) of all clients, followed by those of each load and site that
+/// is out for longer than `limit` while the groups before it are not. With an `access`, considers
+/// only reads or only writes.
+pub fn outages_by_group(
+    history: &History,
+    access: Option<Access>,
+    limit: Span,
+) -> Vec<(Outage, Selection<'_>)> {
+    let mut all: Vec<(Outage, Selection<'_>)> = Vec::new();
+    for group in Selection::default().with(access).and_groups(history) {
+        let too_long = all.iter().filter(|(outage, _)| outage.length() > limit);
+        let known = busy(too_long.map(|(outage, _)| (*outage).into()).collect());
+        for (outage, access) in selected_outages(history, group) {
+            let is_new = outage.length() > limit && overlapping(&known, outage.into()).is_empty();
+            if group.is_of_everyone() || is_new {
+                all.push((outage, group.with(access)));
+            }
+        }
+    }
+    all
+}
+
+/// Returns the longest outage of all operations, of reads or of writes, of all clients or of one
+/// group. A narrower selection is chosen only if its outage is at least 100 ms longer.
+pub fn worst_outage(history: &History) -> Option<(Outage, Selection<'_>)> {
+    let mut worst: Option<(Outage, Selection<'_>)> = None;
+    for group in Selection::default().and_groups(history) {
+        for selection in
+            [None, Some(Access::Writes), Some(Access::Reads)].map(|access| group.with(access))
+        {
+            let longest = outages_among(history, selection)
+                .into_iter()
+                .max_by_key(Outage::length);
+            if let Some(outage) = longest
+                && worst.is_none_or(|(other, _)| outage.length() >= other.length() + SILENCE)
+            {
+                worst = Some((outage, selection));
+            }
+        }
+    }
+    worst
+}
+
+/// Returns the widest selection that was out for at least three quarters of an outage of
+/// `selection`. When everyone is out, chance decides who is out the longest.
+pub fn widest_affected<'a>(
+    history: &History,
+    outage: Outage,
+    selection: Selection<'a>,
+) -> Selection<'a> {
+    let everyone = Selection::default();
+    let was_out = |wider: &Selection<'_>| {
+        let covers = |other: Outage| {
+            let (from, to) = (outage.from.max(other.from), outage.to.min(other.to));
+            from <= to && to.since(from).saturating_mul(4) >= outage.length().saturating_mul(3)
+        };
+        *wider == selection || outages_among(history, *wider).into_iter().any(covers)
+    };
+    let wider = [
+        everyone,
+        everyone.with(selection.access),
+        selection.with(None),
+    ];
+    wider.into_iter().find(was_out).unwrap_or(selection)
+}
+
+/// Like [`all_outages`], but as if the history had only the selected operations.
+pub(crate) fn selected_outages(
+    history: &History,
+    selection: Selection<'_>,
+) -> Vec<(Outage, Option<Access>)> {
+    let complete = outages_among(history, selection).into_iter();
+    if selection.access.is_some() {
+        return complete.map(|outage| (outage, selection.access)).collect();
+    }
+    let total: Vec<Interval> = complete.map(Interval::from).collect();
     let mut candidates = Vec::new();
     for access in [Access::Reads, Access::Writes] {
+        let selection = selection.with(Some(access));
         let failed = history
             .operations()
-            .filter(|it| access.includes(it) && !it.is_ok())
+            .filter(|it| !it.is_ok() && selection.includes(history, it))
             .filter_map(|it| {
                 let (from, to) = (it.intended_at, it.completed.as_ref()?.at);
                 Some(Interval { from, to })
@@ -176,7 +258,9 @@ pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
             outage.length() >= longest + SILENCE
                 && !overlapping(&failed, (*outage).into()).is_empty()
         };
-        let hidden = outages_of(history, access).into_iter().filter(is_hidden);
+        let hidden = outages_among(history, selection)
+            .into_iter()
+            .filter(is_hidden);
         candidates.extend(hidden.map(|outage| (outage, Some(access))));
     }
     candidates.order_by_key(|(outage, _)| outage.from);
@@ -206,7 +290,7 @@ fn overlapping(stretches: &[Interval], other: Interval) -> &[Interval] {
     &stretches[first..end]
 }
 
-fn outages_among(history: &History, access: Option<Access>) -> Vec<Outage> {
+fn outages_among(history: &History, selection: Selection<'_>) -> Vec<Outage> {
     let is_prompt = |it: &Operation| {
         let end = it.completed.as_ref();
         end.is_none_or(|end| it.is_ok() && end.at.since(it.invoked_at) <= SILENCE)
@@ -218,11 +302,13 @@ fn outages_among(history: &History, access: Option<Access>) -> Vec<Outage> {
     let mut by_function = None;
     let mut is_slow = |operation: &Operation, took: Span| {
         took > SILENCE
-            && took > by_function.get_or_insert_with(|| patience(history))[kind(history, operation)]
+            && took
+                > by_function.get_or_insert_with(|| patience(history, selection))
+                    [kind(history, operation)]
     };
     let (mut served, mut hung, mut unserved) = (Vec::new(), Vec::new(), Vec::new());
     let mut answers = Vec::new();
-    let is_included = |it: &&Operation| access.is_none_or(|access| access.includes(it));
+    let is_included = |it: &&Operation| selection.includes(history, it);
     for operation in history.operations().filter(is_included) {
         let Some(to) = operation.completed.as_ref().map(|it| it.at) else {
             continue;
@@ -242,7 +328,7 @@ fn outages_among(history: &History, access: Option<Access>) -> Vec<Outage> {
     if unserved.is_empty() {
         return Vec::new();
     }
-    drop_isolated(history, &mut unserved);
+    drop_isolated(history, selection, &mut unserved);
     served.extend(between(&silences(answers), &busy(hung)));
     let all = unserved.iter().map(|it| waiting(it)).collect();
     let served = busy(served);
@@ -299,6 +385,11 @@ fn waiting(operation: &Operation) -> Interval {
     }
 }
 
+/// Returns whether an operation succeeded, or the store ran it and decided against it.
+pub fn is_answered(history: &History, operation: &Operation) -> bool {
+    operation.is_ok() || is_abort(history, operation)
+}
+
 /// Returns whether the store ran an operation and decided against it, because of a conflict or a
 /// condition.
 fn is_abort(history: &History, operation: &Operation) -> bool {
@@ -314,7 +405,7 @@ fn is_abort(history: &History, operation: &Operation) -> bool {
 /// A *streak* is a session's run of unserved operations of one [`Access`]. The successes of that
 /// access within the streak show the pace. The longest gap between them may be an outage, so the
 /// usual pause is the second longest.
-fn drop_isolated(history: &History, unserved: &mut Vec<&Operation>) {
+fn drop_isolated(history: &History, selection: Selection<'_>, unserved: &mut Vec<&Operation>) {
     let ids: SortedSet<OperationId> = unserved.iter().map(|it| it.id).collect();
     let mut isolated = SortedSet::new();
     for access in [Access::Reads, Access::Writes] {
@@ -323,7 +414,11 @@ fn drop_isolated(history: &History, unserved: &mut Vec<&Operation>) {
         }
         let (mut served, mut streaks) = (Vec::new(), Vec::new());
         let mut open: SortedMap<SessionId, Vec<&Operation>> = SortedMap::new();
-        for operation in history.operations().filter(|it| access.includes(it)) {
+        let selection = selection.with(Some(access));
+        for operation in history
+            .operations()
+            .filter(|it| selection.includes(history, it))
+        {
             if ids.contains(&operation.id) {
                 open.entry(operation.session).or_default().push(operation);
             } else if let Some(completed) = &operation.completed {
@@ -372,10 +467,15 @@ fn kind<'a>(history: &History, operation: &'a Operation) -> &'a str {
     handler.unwrap_or(operation.function.name())
 }
 
-/// Returns, for each [`kind`], the latency above which an operation counts as hung.
-fn patience(history: &History) -> SortedMap<&str, Span> {
+/// Returns, for each [`kind`], the latency above which an operation counts as hung. A distant
+/// group of clients has its own usual latency.
+fn patience<'a>(history: &'a History, selection: Selection<'_>) -> SortedMap<&'a str, Span> {
+    let group = selection.with(None);
     let mut taken: SortedMap<&str, Vec<Span>> = SortedMap::new();
-    for operation in history.operations().filter(|it| it.is_ok()) {
+    for operation in history
+        .operations()
+        .filter(|it| it.is_ok() && group.includes(history, it))
+    {
         let answered = operation.completed.as_ref().expect("it is acknowledged");
         let took = answered.at.since(operation.invoked_at);
         let same = taken.entry(kind(history, operation)).or_default();
@@ -546,10 +646,10 @@ impl Availability {
     }
 }
 
-/// Returns the longest part of an outage in which no operation of its class succeeded.
-pub fn without_success(history: &History, outage: Outage, access: Option<Access>) -> Outage {
+/// Returns the longest part of an outage in which no selected operation succeeded.
+pub fn without_success(history: &History, outage: Outage, selection: Selection<'_>) -> Outage {
     let mut edges: Vec<_> = (history.operations())
-        .filter(|it| it.is_ok() && access.is_none_or(|access| access.includes(it)))
+        .filter(|it| it.is_ok() && selection.includes(history, it))
         .filter_map(|it| Some(it.completed.as_ref()?.at))
         .filter(|at| (outage.from..outage.to).contains(at))
         .chain([outage.from, outage.to])

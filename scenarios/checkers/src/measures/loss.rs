@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::checkers::FinalState;
 use crate::checkers::conflicts::objects::shown;
 use crate::checkers::interim::Losses;
-use crate::history::{Function, History, KeyId, Place, Value};
+use crate::history::{Function, History, KeyId, OperationId, Place, Value};
 
 /// The number of acknowledged updates, and how many of them are missing at the end of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +41,28 @@ pub fn loss(history: &History, state: &FinalState) -> Option<Loss> {
 
 /// Like [`loss`], but also counts the updates that were found to be lost during the run.
 pub fn loss_with(history: &History, state: &FinalState, earlier: &Losses) -> Option<Loss> {
+    lost_updates(history, state, earlier).map(|lost| Loss::of(history, &lost))
+}
+
+impl Loss {
+    /// Counts the acknowledged updates of a history, and those that are `lost`.
+    pub fn of(history: &History, lost: &[OperationId]) -> Self {
+        let updates = history
+            .operations()
+            .filter(|one| one.is_update() && one.is_ok());
+        Self {
+            acknowledged: updates.count() as u64,
+            lost: lost.len() as u64,
+        }
+    }
+}
+
+/// Returns the updates that [`loss_with`] counts as lost.
+pub fn lost_updates(
+    history: &History,
+    state: &FinalState,
+    earlier: &Losses,
+) -> Option<Vec<OperationId>> {
     let unmeasured = state.unsettled.is_some() || state.replicas.is_empty();
     let is_unclear = history
         .first_repeated_write()
@@ -77,14 +99,15 @@ pub fn loss_with(history: &History, state: &FinalState, earlier: &Losses) -> Opt
             held.max().flatten()
         })
         .collect();
-    let mut loss = Loss::default();
+    let mut lost = Vec::new();
     for update in history.operations().filter(|o| o.is_update() && o.is_ok()) {
-        loss.acknowledged += 1;
         let kept = kept[history.key_id(update.id).0 as usize];
         let is_lost = kept.is_none_or(|place| place < history.invoked(update.id));
-        loss.lost += u64::from(is_lost || earlier.contains(update.id));
+        if is_lost || earlier.contains(update.id) {
+            lost.push(update.id);
+        }
     }
-    Some(loss)
+    Some(lost)
 }
 
 /// Returns, for each key, the latest position at which a delete may have taken effect, or `None` if

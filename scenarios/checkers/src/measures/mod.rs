@@ -26,23 +26,26 @@ pub mod intervals;
 mod loss;
 mod percentiles;
 pub(crate) mod searches;
+mod selection;
 mod stale_reads;
 mod staleness;
 mod typing;
 
 pub(crate) use crate::checkers::dataflow;
 pub(crate) use crate::checkers::workloads::stable_latencies;
+pub(crate) use availability::selected_outages;
 pub use availability::{
-    Access, Availability, Outage, all_outages, availability, availability_of, outages, outages_of,
-    without_success,
+    Access, Availability, Outage, all_outages, availability, availability_of, is_answered, outages,
+    outages_by_group, outages_of, widest_affected, without_success, worst_outage,
 };
 pub use divergence::{Divergence, divergence};
 pub(crate) use loss::written;
-pub use loss::{Loss, loss, loss_with};
+pub use loss::{Loss, loss, loss_with, lost_updates};
 pub use percentiles::Percentiles;
 pub use searches::{WrongQuery, wrong_queries};
 pub use seedbed_text::words::{grouped, plural};
+pub use selection::Selection;
 pub use stale_reads::StaleReads;
-pub(crate) use staleness::instant_of;
 pub use staleness::{Behind, Staleness, StalenessSpread, each_read, staleness};
+pub(crate) use staleness::{instant_of, staleness_of};
 pub use typing::{Typing, lost_words, typing};

@@ -32,7 +32,7 @@
 use seedbed_sim::{Instant, Span};
 use serde::{Deserialize, Serialize};
 
-use super::Percentiles;
+use super::{Percentiles, Selection};
 use crate::checkers::{NullRead, Setting};
 use crate::history::{Function, History, HistoryEvent, OperationId, Place, Source};
 
@@ -82,10 +82,17 @@ pub struct Behind {
 /// Measures all reads in a history, or returns `None` if reads do not identify their writes. Takes
 /// O(n log n) time.
 pub fn staleness(history: &History) -> Option<Staleness> {
+    staleness_of(history, Selection::default())
+}
+
+/// Like [`staleness`], but measures only the selected reads. They can miss anyone's updates.
+pub(crate) fn staleness_of(history: &History, selection: Selection<'_>) -> Option<Staleness> {
     let (mut versions, mut times_us) = (Vec::new(), Vec::new());
     each_read(history, &Setting::default(), |behind| {
-        versions.push(behind.versions);
-        times_us.push(behind.time.as_nanos().div_ceil(1_000));
+        if selection.includes(history, history.operation(behind.read)) {
+            versions.push(behind.versions);
+            times_us.push(behind.time.as_nanos().div_ceil(1_000));
+        }
     })?;
     Some(Staleness {
         reads: versions.len() as u64,

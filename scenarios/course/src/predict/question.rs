@@ -171,6 +171,7 @@ fn read_target(table: &Table<'_>) -> Option<Target> {
                 .optional("load")
                 .and_then(|it| it.name())
                 .map(str::to_owned),
+            site: None,
         },
     };
     Some(Target::Measure(Measurement {

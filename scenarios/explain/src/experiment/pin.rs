@@ -214,7 +214,11 @@ fn widen(bound: &Bound, finished: &dyn Session) -> Option<String> {
         let thousandths = (u128::from(value) * 1_000).checked_div(divisor.into())?;
         value = thousandths.try_into().ok()?;
     }
-    let is_below = bound.at_least.is_some_and(|least| value < least);
-    let field = if is_below { "at_least" } else { "at_most" };
+    let widened = bound.widened(value);
+    let (field, value) = if widened.at_least == bound.at_least {
+        ("at_most", widened.at_most?)
+    } else {
+        ("at_least", widened.at_least?)
+    };
     Some(format!(".{field}={}", limit(bound.unit()).write(&value)?))
 }

@@ -30,9 +30,16 @@ pub(super) fn add(groups: &mut Vec<FigureGroup>, entry: &MeasureEntry, of: &Subj
     let mut label = match of {
         Subject::Run => String::new(),
         Subject::Replica(name) => name.clone(),
-        Subject::Operations { function, load } => {
+        Subject::Operations {
+            function,
+            load,
+            site,
+        } => {
             let function = function.map(|function| format!("{function}s"));
-            load.clone().or(function).unwrap_or_default()
+            load.clone()
+                .or(site.clone())
+                .or(function)
+                .unwrap_or_default()
         }
     };
     // A remark in parentheses says which engines have the measure.

@@ -246,6 +246,9 @@ impl Figures {
                 Subject::Replica(name)
                 | Subject::Operations {
                     load: Some(name), ..
+                }
+                | Subject::Operations {
+                    site: Some(name), ..
                 } => format!("{name} {}", it.text()),
                 Subject::Operations {
                     function: Some(name),
@@ -329,7 +332,11 @@ fn general(scenario: &Scenario, history: &History) -> Vec<Asked> {
         0 => &["latency-max"][..],
         _ => &["latency-p50", "latency-p99"],
     };
-    let operations = |function, load| Subject::Operations { function, load };
+    let operations = |function, load| Subject::Operations {
+        function,
+        load,
+        site: None,
+    };
     let subjects = match &scenario.loads[..] {
         loads @ [_, _, ..] => Vec::from_iter(
             loads

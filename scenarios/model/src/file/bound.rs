@@ -1,6 +1,6 @@
 //! An `[[expect]]` that bounds a measure.
 
-use seedbed_checkers::bounds::{self, Bound, MeasureEntry, Measured, Subject, Unit};
+use seedbed_checkers::bounds::{self, Bound, Filters, MeasureEntry, Measured, Subject, Unit};
 use seedbed_sim::Span;
 
 use super::fields::{Form, Pass, Scope, Shape, fields, form};
@@ -9,7 +9,7 @@ use super::near::{alternatives, nearest, quoted};
 use super::reader::Value;
 use super::synonyms::meant;
 
-/// The maximum value of a bound, which is either a count or a number expressed in thousandths.
+/// The maximum value of a bound, which is a count or a number of bytes.
 const NUMBER_MAX: u64 = 1_000_000_000_000_000;
 
 pub(super) fn bound_fields(pass: &mut Pass<'_>, it: &mut Bound, scope: Scope<'_>, loads: &[Load]) {
@@ -41,7 +41,7 @@ pub(super) fn bound_fields(pass: &mut Pass<'_>, it: &mut Bound, scope: Scope<'_>
         it.unit()
     };
     fields!(pass, "expect" {
-        /// The lower bound, in the measure's unit. A ratio has up to three decimals. Give one bound
+        /// The lower bound, in the measure's unit. A ratio has up to six decimals. Give one bound
         /// or both.
         at_least: limit(unit).optional() => it.at_least, values: "number or duration";
         /// The upper bound.
@@ -76,33 +76,49 @@ fn subject_fields(
     scope: Scope<'_>,
     loads: &[Load],
 ) {
-    let (mut node, mut function, mut load) = match subject.clone() {
+    let (mut node, mut function, mut load, mut site) = match subject.clone() {
         Subject::Run => Default::default(),
-        Subject::Replica(name) => (name, None, None),
-        Subject::Operations { function, load } => (String::new(), function, load),
+        Subject::Replica(name) => (name, None, None, None),
+        Subject::Operations {
+            function,
+            load,
+            site,
+        } => (String::new(), function, load, site),
     };
-    *subject = match entry.of {
-        Measured::Run(_) => {
-            if entry.measures_outages() {
-                operation_field(pass, &mut function, &["read", "write"]);
-            }
-            function.map_or(Subject::Run, |_| Subject::Operations { function, load })
+    match entry.of {
+        Measured::Run(_) if entry.filters == Filters::GroupAndOperation => {
+            operation_field(pass, &mut function, &["read", "write"]);
         }
+        Measured::Run(_) => {}
         Measured::Replica(_) => {
             fields!(pass, "expect" {
                 /// Required for a measure of a replica: which replica.
                 node: replica(scope) => node, required: "the replica that is measured";
             });
-            Subject::Replica(node)
+            *subject = Subject::Replica(node);
+            return;
         }
         Measured::Operations(_) => {
             operation_field(pass, &mut function, &["read", "write", "delete"]);
-            fields!(pass, "expect" {
-                /// For a measure of operations: count only those of this load.
-                load: form::name().read_by(|it| read_load(it, loads)).optional() => load;
-            });
-            Subject::Operations { function, load }
         }
+    }
+    if entry.filters != Filters::None {
+        let any_site = form::name().read_by(move |value| scope.names().site(value));
+        fields!(pass, "expect" {
+            /// For a measure of clients or of operations: count only this load.
+            load: form::name().read_by(|it| read_load(it, loads)).optional() => load;
+            /// For the same measures: count only the clients in this site.
+            site: any_site.shaped(&[Shape::Name("site")]).optional() => site;
+        });
+    }
+    let is_unfiltered = function.is_none() && load.is_none() && site.is_none();
+    *subject = match entry.of {
+        Measured::Run(_) if is_unfiltered => Subject::Run,
+        _ => Subject::Operations {
+            function,
+            load,
+            site,
+        },
     };
 }
 
@@ -113,7 +129,7 @@ pub(super) fn operation_field(
 ) {
     fields!(pass, "expect" {
         /// Count only this kind of operation. It applies to measures of operations and, as `read`
-        /// or `write`, to `availability` and to measures of outages.
+        /// or `write`, to `availability`, `error-rate` and measures of outages.
         operation: form::keyword(words).optional() => *it;
     });
 }
@@ -174,22 +190,23 @@ pub fn limit(unit: Unit) -> Form<'static, u64> {
         Unit::Count | Unit::Bytes => form::integer(0..=NUMBER_MAX),
         Unit::Time => form::duration().map(Span::as_nanos, |it| Span::from_nanos(*it)),
         Unit::Ratio => Form::new(&[Shape::Number], read_ratio, |it| {
-            Some(bounds::decimal(*it))
+            Some(bounds::exact_decimal(*it))
         }),
     }
 }
 
-/// Reads a ratio in thousandths.
+/// Reads a ratio in millionths.
 fn read_ratio(value: &Value<'_>) -> Option<u64> {
     let number = value.number()?;
-    let thousandths = (number * 1000.0).round();
-    let is_exact = (number * 1000.0 - thousandths).abs() < 1e-6;
-    if !(0.0..=1e12).contains(&thousandths) || !is_exact {
+    let millionths = (number * 1e6).round();
+    // Dividing gives the same float again only if the number has at most six decimals.
+    let is_exact = (millionths / 1e6 - number).abs() <= number * f64::EPSILON;
+    if !(0.0..=1e15).contains(&millionths) || !is_exact {
         value.fail(
             &format!("is {number}"),
-            "a number from 0 to 1000000000, with at most three decimals",
+            "a number from 0 to 1000000000, with at most six decimals",
         );
         return None;
     }
-    Some(thousandths as u64)
+    Some(millionths as u64)
 }

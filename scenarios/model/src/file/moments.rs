@@ -96,6 +96,7 @@ impl Figure {
         let operations = |function, load: Option<&str>| Subject::Operations {
             function,
             load: load.map(str::to_owned),
+            site: None,
         };
         let subject = match (entry.of, of) {
             (Measured::Replica(_), Some(name))

@@ -116,6 +116,7 @@ pub(super) fn compared(scenario: &Scenario) -> Vec<Compared> {
             Measured::Operations(_) => Subject::Operations {
                 function: *function,
                 load: None,
+                site: None,
             },
             _ => Subject::Run,
         };

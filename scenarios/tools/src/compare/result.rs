@@ -83,6 +83,10 @@ pub enum Of {
         /// restricted to one workload.
         #[serde(skip_serializing_if = "Option::is_none")]
         load: Option<String>,
+        /// The site whose clients are measured. This is omitted if the measure is not restricted to
+        /// one site.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        site: Option<String>,
     },
     /// The fraction of runs in which a guarantee is violated. The guarantee is identified by its
     /// checker's name.
@@ -408,7 +412,9 @@ impl MeasureDefinition {
         match &compared.subject {
             Subject::Run => {}
             Subject::Replica(name) => node = Some(name.clone()),
-            Subject::Operations { function, load: of } => {
+            Subject::Operations {
+                function, load: of, ..
+            } => {
                 operation = function.map(str::to_owned);
                 load.clone_from(of);
             }
@@ -422,6 +428,7 @@ impl MeasureDefinition {
                 operation,
                 node,
                 load,
+                site: compared.subject.selection().site.map(str::to_owned),
             },
             unit,
             scale,

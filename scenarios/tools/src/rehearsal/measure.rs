@@ -46,6 +46,7 @@ pub(super) fn run(
     let writer = Subject::Operations {
         function: None,
         load: Some(WRITER.to_owned()),
+        site: None,
     };
     let measured = run.measure(&[ask(1, Subject::Run), ask(3, Subject::Run), ask(4, writer)])?;
     let history = run.history();

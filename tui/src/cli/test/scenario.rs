@@ -40,7 +40,7 @@ pub(super) fn text(arguments: &Arguments) -> anyhow::Result<String> {
         text += &format!("\n[[expect]]\ncheck = \"{check}\"\nverdict = \"holds\"\n");
     }
     if let Some(share) = arguments.availability {
-        text += &format!("\n[[expect]]\nmeasure = \"availability\"\nat_least = {share:.3}\n");
+        text += &format!("\n[[expect]]\nmeasure = \"availability\"\nat_least = {share:.6}\n");
     }
     Ok(text)
 }

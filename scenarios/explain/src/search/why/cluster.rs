@@ -6,7 +6,7 @@ use seedbed_model::file::model::is_clock_fault;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_session::evidence::{KeyHistory, Succession, shows};
 use seedbed_session::outages_for;
-use seedbed_sim::{EventId, Instant, NodeId};
+use seedbed_sim::{EventId, Instant, NodeId, Span};
 use seedbed_text::visible;
 use seedbed_view::view::FaultView;
 
@@ -186,14 +186,17 @@ impl Narrative<'_> {
         let reply = run.reply(request);
         let mut guarantees = self.incident.guarantees.iter();
         let guarantee = guarantees.find(|it| it.starts_with("availability"));
-        let (outage, access) = outages_for(&run.history, guarantee.map_or("", String::as_str))
+        let guarantee = guarantee.map_or("", String::as_str);
+        let (outage, selection) = outages_for(&run.history, guarantee, Span::from_millis(100))
             .into_iter()
-            .find(|(outage, _)| outage.to > self.incident.at)
+            .find(|(outage, selection)| {
+                outage.to > self.incident.at && selection.includes(&run.history, request)
+            })
             .unzip();
         let served = run
             .history
             .operations()
-            .filter(|it| it.is_ok() && access.flatten().is_none_or(|access| access.includes(it)))
+            .filter(|it| it.is_ok() && selection.unwrap_or_default().includes(&run.history, it))
             .map(|it| run.reply(it))
             .filter(|it| it.at > self.incident.at)
             .min_by_key(|it| it.event);

@@ -98,11 +98,19 @@ fn expectation_for(name: &str, report: &Report) -> Option<Expectation> {
         .map(|entry| entry.name)
         .chain([NO_SELF_STOP]);
     let check = checks.find(|check| *check == name)?;
-    let half_outage = Span::from_nanos(report.availability.longest_outage_ns / 2);
+    let half_outage = Span::from_nanos(
+        report
+            .worst_outage
+            .as_ref()
+            .map_or(0, |outage| outage.length_ns / 2),
+    );
+    let half_staleness =
+        Span::from_micros(report.staleness.map_or(0, |reads| reads.time_us.max / 2));
     Some(Expectation {
         check,
         terms: Terms {
             outage: (check == "availability").then_some(half_outage),
+            time: (check == "bounded-staleness").then_some(half_staleness),
             ..Terms::default()
         },
         verdict: ExpectedVerdict::Holds,

@@ -6,7 +6,10 @@ use crate::file::Scenario;
 const MEASURES: [(&str, &[&str]); 3] = [
     ("safety", &["stale"]),
     ("durability", &["lost", "loss"]),
-    ("availability", &["outage", "availab", "operations"]),
+    (
+        "availability",
+        &["outage", "availab", "operations", "error-rate"],
+    ),
 ];
 
 impl Scenario {

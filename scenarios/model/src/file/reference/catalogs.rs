@@ -1,6 +1,6 @@
 //! Reference tables that list the checks, measures, message kinds and limits.
 
-use seedbed_checkers::bounds::{self, MeasureEntry, Measured, Unit};
+use seedbed_checkers::bounds::{self, Filters, MeasureEntry, Measured, Unit};
 use seedbed_checkers::checkers::{self, JudgeKind};
 use seedbed_profiles::Profile;
 
@@ -12,10 +12,14 @@ use crate::{families, file};
 pub(super) fn markdown(name: &str) -> Option<String> {
     Some(match name {
         "checks" => checks(),
+        "measures/clients" => measure_grid(bounds::all().filter(is_of_clients)),
         "measures/run" => measures(|of| matches!(of, Measured::Run(_))),
         "measures/operations" => measures(|of| matches!(of, Measured::Operations(_))),
         "measures/replica" => measures(|of| matches!(of, Measured::Replica(_))),
-        "measures/protocol" => measure_grid(bounds::protocol_measures().map(|it| &it.entry)),
+        "measures/protocol" => {
+            let entries = bounds::protocol_measures().map(|measure| &measure.entry);
+            measure_grid(entries.filter(|entry| !is_of_clients(entry)))
+        }
         "message-kinds" => message_kinds(),
         "limits" => limits(),
         _ => profile(&Profile::find(name.strip_prefix("like/")?)?),
@@ -68,7 +72,15 @@ fn checks() -> String {
 }
 
 fn measures(is_listed: fn(&Measured) -> bool) -> String {
-    measure_grid(bounds::CATALOG.iter().filter(|it| is_listed(&it.of)))
+    measure_grid(
+        bounds::CATALOG
+            .iter()
+            .filter(|entry| is_listed(&entry.of) && !is_of_clients(entry)),
+    )
+}
+
+fn is_of_clients(entry: &&MeasureEntry) -> bool {
+    matches!(entry.of, Measured::Run(_)) && entry.filters != Filters::None
 }
 
 fn measure_grid(listed: impl Iterator<Item = &'static MeasureEntry>) -> String {

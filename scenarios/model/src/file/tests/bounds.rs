@@ -24,7 +24,10 @@ fn bounds_are_read_in_the_unit_of_their_measure() {
     let bound =
         bound_of("measure = \"write-amplification\"\nnode = \"l\"\nat_least = 3.25\nat_most = 8");
     assert_eq!(bound.subject, Subject::Replica("l".to_owned()));
-    assert_eq!((bound.at_least, bound.at_most), (Some(3_250), Some(8_000)));
+    assert_eq!(
+        (bound.at_least, bound.at_most),
+        (Some(3_250_000), Some(8_000_000))
+    );
     assert_eq!(
         bound.to_string(),
         "write-amplification of l is from 3.25 to 8.0"
@@ -44,7 +47,7 @@ fn bounds_are_read_in_the_unit_of_their_measure() {
     let bound = bound_of(
         "measure = \"written-bytes\"\nnode = \"l\"\nat_least = 1.5\ntimes_that_of = \"f1\"",
     );
-    assert_eq!(bound.at_least, Some(1_500));
+    assert_eq!(bound.at_least, Some(1_500_000));
     assert_eq!(
         bound.to_string(),
         "written-bytes of l is at least 1.5 times that of f1"
@@ -52,6 +55,12 @@ fn bounds_are_read_in_the_unit_of_their_measure() {
 
     let bound = bound_of("measure = \"longest-outage\"\nat_most = \"200ms\"");
     assert_eq!(bound.to_string(), "longest-outage is at most 200 ms");
+
+    let bound = bound_of("measure = \"availability\"\nload = \"readers\"\nat_least = 0.99995");
+    assert_eq!(
+        bound.to_string(),
+        "availability of operations of readers is at least 0.99995"
+    );
 }
 
 #[test]
@@ -92,7 +101,7 @@ fn a_measure_of_the_run_with_a_replica() {
     small.toml:57:1: error: an expectation has no field `node`
        |
     57 | node = "l"
-       | ^^^^ expected `measure`, `operation`, `at_least` or `at_most`
+       | ^^^^ expected `measure`, `operation`, `load`, `site`, `at_least` or `at_most`
     "#);
 }
 

@@ -257,6 +257,7 @@ impl Draw {
                     subject = Subject::Operations {
                         function: self.one_of(&[None, Some("write"), Some("read")]),
                         load: load.filter(|_| self.chance()),
+                        site: None,
                     };
                 }
             }
