@@ -141,7 +141,8 @@ fn a_moving_partition_comes_with_bursts_of_requests() {
 
 /// Asserts that some seed violates `check` with the bug, and passes without it.
 fn assert_caught(name: &str, bug: &dyn std::any::Any, check: &str, mut seeds: Range<u64>) {
-    let hunt = Hunt::new(&scenario(name));
+    // The known seeds are those of this strategy.
+    let hunt = Hunt::new(&scenario(name)).strategy(Strategy::Independent);
     let seed = seeds.find(|it| {
         hunt.run_with_bug(*it, bug)
             .0
