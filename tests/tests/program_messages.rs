@@ -227,5 +227,5 @@ fn views_show_json_and_standard_error_as_plain_text() {
     );
     let log = run.protocol_sections(None)[1].to_table().unwrap();
     let cells = Vec::from_iter(log.cells().map(|it| &*it.text));
-    assert_eq!(cells[1..], ["n1", r"stored \x1b[2J", "copy from n0"]);
+    assert_eq!(cells[1..4], ["n1", r"stored \x1b[2J", "copy from n0"]);
 }

@@ -31,7 +31,7 @@ pub enum Event {
         /// The source of the program's randomness and of the order of its threads.
         seed: u64,
     },
-    /// Starts the program like [`Start`](Self::Start), by the rules of a later edition.
+    /// Starts the program like [`Start`](Self::Start), with a disk, a network and servers.
     Boot(Boot),
     /// Writes a line, given without its line ending, to the program's standard input.
     Line(Arc<str>),
@@ -67,13 +67,13 @@ pub struct Boot {
     pub seed: u64,
     /// The rules for the node's folder. Without them, a file operation does not end a step.
     pub disk: Option<DiskRules>,
-    /// The node's place in the network. With it, the rules are those of the third edition.
+    /// The node's place in the network. Without one, it is alone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network: Option<Network>,
     /// The real servers that the node runs, which need a `network`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub servers: Option<Box<Servers>>,
-    /// The edition of the rules, from the fourth on. It needs a `network`.
+    /// The mark of a record of the fourth [edition](crate::Record::edition). Programs ignore it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub edition: Option<u8>,
 }

@@ -73,6 +73,7 @@ impl Position {
 pub struct Record {
     program: Option<Arc<dyn Program>>,
     tier: Tier,
+    pub(crate) edition: u8,
     tree: Mutex<Tree>,
 }
 
@@ -107,11 +108,15 @@ struct Live {
 }
 
 impl Record {
+    /// The edition of every new record. Raise it with any change to the inputs that a program gets.
+    pub const EDITION: u8 = 5;
+
     /// Returns an empty record that runs `program` for the steps that it does not know.
     pub fn new(program: Arc<dyn Program>) -> Self {
         Self {
             tier: program.tier(),
             program: Some(program),
+            edition: Self::EDITION,
             tree: Mutex::default(),
         }
     }
@@ -121,15 +126,15 @@ impl Record {
         Self {
             tier,
             program: None,
+            edition: Self::EDITION,
             tree: Mutex::default(),
         }
     }
 
-    /// Lets a loaded record run `program` for the steps that it does not know.
-    #[must_use]
-    pub fn with_program(mut self, program: Arc<dyn Program>) -> Self {
-        self.program = Some(program);
-        self
+    /// Returns the version of the workloads' rules that made the inputs. A replay must make the same
+    /// inputs again, so it follows those rules.
+    pub fn edition(&self) -> u8 {
+        self.edition
     }
 
     /// Returns the tier in which the steps were taken.

@@ -36,6 +36,14 @@ impl Records {
         }
     }
 
+    /// Returns the [edition](Record::edition) of the records.
+    pub fn edition(&self) -> u8 {
+        match &self.0 {
+            Source::Program(..) | Source::Isolated(_) => Record::EDITION,
+            Source::Saved(record) => record.edition(),
+        }
+    }
+
     /// Returns records that run `program`.
     pub fn running(program: Arc<dyn Program>) -> Self {
         Self(Source::Program(program, Mutex::default()))

@@ -1,7 +1,7 @@
 //! A record as JSON Lines: a header, and then one line for each step.
 //!
 //! ```text
-//! {"seedbed_record":1,"tier":"exact"}
+//! {"seedbed_record":1,"tier":"exact","edition":5}
 //! {"from":0,"at":0,"wall":1489622400000000000,"event":{"start":{"node":"n0","seed":7}}}
 //! {"from":1,"at":5,"wall":1489622400000000005,"event":{"line":"ping"},"lines":["pong"]}
 //! ```
@@ -39,6 +39,8 @@ pub struct LoadError {
 struct Header {
     seedbed_record: u32,
     tier: Tier,
+    /// Records of the first four editions lack it, and show theirs in their first step.
+    edition: Option<u8>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -92,6 +94,7 @@ impl Record {
             &Header {
                 seedbed_record: VERSION,
                 tier: self.tier(),
+                edition: Some(self.edition),
             },
         );
         for step in &self.tree().steps {
@@ -115,7 +118,17 @@ impl Record {
                 format!("expected a record of version {VERSION}, found version {found}"),
             ));
         }
-        let record = Self::without_program(header.tier);
+        if let Some(found) = header
+            .edition
+            .filter(|edition| !(1..=Self::EDITION).contains(edition))
+        {
+            let latest = Self::EDITION;
+            return Err(error(
+                1,
+                format!("expected an edition from 1 to {latest}, found {found}"),
+            ));
+        }
+        let mut record = Self::without_program(header.tier);
         let mut positions = vec![Position::ROOT];
         for (number, line) in (2..).zip(lines) {
             let row: Row<'_> = parse(number, line)?;
@@ -128,7 +141,19 @@ impl Record {
             record.tree().insert(to, step);
             positions.push(to);
         }
+        let shown = (record.tree().steps.first()).map(|step| edition_of(&step.input.event));
+        record.edition = header.edition.or(shown).unwrap_or(Self::EDITION);
         Ok(record)
+    }
+}
+
+/// Returns the edition of a record that states none, given the event that starts its first node.
+fn edition_of(start: &Event) -> u8 {
+    match start {
+        Event::Boot(boot) if boot.edition.is_some() => 4,
+        Event::Boot(boot) if boot.network.is_some() => 3,
+        Event::Boot(_) => 2,
+        _ => 1,
     }
 }
 

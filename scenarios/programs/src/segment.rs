@@ -20,6 +20,9 @@ pub struct Network {
 }
 
 impl Network {
+    /// The network of a node whose connections reach only itself.
+    pub(crate) const ALONE: Self = Self { index: 0, count: 1 };
+
     /// Returns the address of the node at `index`.
     pub const fn address(index: u32) -> Ipv4Addr {
         Ipv4Addr::from_bits(BASE_ADDRESS + 1 + index)

@@ -157,6 +157,9 @@ pub struct Report {
     pub faults: Vec<FaultReport>,
     /// Warnings about the reliability of the reported numbers.
     pub warnings: Vec<String>,
+    /// The number of operations that were due, but had not begun when the run ended.
+    #[serde(skip)]
+    pub never_begun: u64,
     /// The sections that are specific to the protocol family, as of the end of the run. Omitted if
     /// there are none.
     #[serde(
@@ -368,6 +371,7 @@ impl Report {
             seed: facts.seed,
             ended: facts.ended,
             warnings: facts.warnings,
+            never_begun: 0,
             sections: Vec::new(),
             is_changed: false,
         }

@@ -113,20 +113,12 @@ pub struct Execution {
     pub tier: Tier,
     /// Whether the same seed, program and machine give the same run again.
     pub repeatable: bool,
-    /// Whether JSON gives ratios as they are, and not in thousandths.
-    #[serde(skip)]
-    #[doc(hidden)]
-    pub has_plain_ratios: bool,
 }
 
 impl Execution {
     #[doc(hidden)]
     pub fn new(tier: Tier, repeatable: bool) -> Self {
-        Self {
-            tier,
-            repeatable,
-            has_plain_ratios: false,
-        }
+        Self { tier, repeatable }
     }
 }
 
@@ -276,7 +268,7 @@ impl NarratedReport {
                 .measures
                 .iter()
                 .map(|(name, it)| match it.unit {
-                    Unit::Ratio if self.execution.is_some_and(|it| it.has_plain_ratios) => {
+                    Unit::Ratio if self.execution.is_some() => {
                         (*name, (it.number as f64 / 1e3).into())
                     }
                     _ => (*name, it.number.into()),

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use seedbed_explain::search::hunt::{Hunt, Strategy};
 use seedbed_explain::search::shrink::{self, Lab, OneByOne, ShrinkError, Watch};
-use seedbed_explain::search::{Finding, why};
+use seedbed_explain::search::{Finding, Replay, why};
 use seedbed_explain::sweep::{FileHeader, Header, Seeds, Tally, Until};
 use seedbed_model::file::{Protocols, Scenario};
 use seedbed_programs::{RecordCache, Records, native};
@@ -75,16 +75,29 @@ impl<'a> Hunter<'a> {
     fn replay(&self, path: &Path) -> Result<(), String> {
         let (mut saved, own_seed) = files::read(path, self.protocols)?;
         // A fix may have changed a command, and the saved one would then test another configuration.
+        // The saved steps stay, because they are part of the failure.
         (saved.cluster.protocol).copy_servers_from(&self.scenario.cluster.protocol);
+        let mut undecided_seed = None;
         for offset in 0..REPLAYS {
             let seed = Seed(own_seed.0.wrapping_add(offset));
-            if let Some(finding) = Finding::of_replay(&saved, seed) {
-                return Err(format!(
-                    "A saved failure still violates {}.\n\n{}",
-                    finding.check,
-                    self.describe(&finding, path)
-                ));
+            match Replay::of(&saved, seed) {
+                Replay::Passed => {}
+                Replay::Undecided => _ = undecided_seed.get_or_insert(seed),
+                Replay::Failed(finding) => {
+                    return Err(format!(
+                        "A saved failure still violates {}.\n\n{}",
+                        finding.check,
+                        self.describe(&finding, path)
+                    ));
+                }
             }
+        }
+        if let Some(seed) = undecided_seed {
+            return Err(format!(
+                "The saved failure {} could not be checked, so it may still fail.\n\n{}",
+                path.display(),
+                explain(&saved, seed)
+            ));
         }
         // The whole run has more chances to meet the bug, and the hunt below may not include its seed.
         if !self.options.seeds.contains(&own_seed.0)

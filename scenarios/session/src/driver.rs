@@ -60,7 +60,7 @@ pub(super) enum Planned {
     Heal(FaultId),
     /// A replica that stopped itself is restarted during healing.
     Revive(NodeId),
-    /// The cluster has rested after healing, and every replica gets the workload's final request.
+    /// The cluster has rested after healing, and the next of the final requests is due.
     FinalRequests,
     /// The time limit for settling has expired.
     GiveUp,
@@ -467,7 +467,7 @@ impl Driver {
         self.free.set(client, true);
         let open = self.clients[client].open.take();
         let step = open.expect("an operation that ends was begun");
-        if self.finals != Finals::Unplanned {
+        if !matches!(self.finals, Finals::Unplanned) {
             return self.plan(now, Planned::Turn(client));
         }
         for successor in step.into_iter().flat_map(|step| &successors[step]) {

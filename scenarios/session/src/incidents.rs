@@ -272,6 +272,9 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
             let halt = events.find(|event| matches!(event.what, What::Halt { .. }));
             at(IncidentKind::NoRecovery, halt)
         }
+        ("liveness", Some(last)) if checkers::workloads::is_final(last) => {
+            at_reply(IncidentKind::NoRecovery)
+        }
         ("liveness", _) => at(IncidentKind::NoRecovery, Some(failed_recovery(run))),
         (check, _) if check.starts_with("availability") => (run.scenario.expectations.iter())
             .filter_map(|expectation| expectation.terms.outage)

@@ -307,9 +307,9 @@ impl Lifecycle {
         for &id in &self.halted {
             self.driver.plan(now, Planned::Revive(id));
         }
-        let rested_at = self.driver.plan_final_requests(&plan.scenario, now);
+        let finished_by = self.driver.plan_final_requests(&plan.scenario, now);
         self.driver
-            .plan(rested_at + plan.scenario.settle, Planned::GiveUp);
+            .plan(finished_by + plan.scenario.settle, Planned::GiveUp);
     }
 
     /// Returns a node that halted itself although its disk had no fault. No other fault is a reason

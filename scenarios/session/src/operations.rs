@@ -195,6 +195,7 @@ impl Operations {
             Outcome::Info(reason) => completed.completion = Completion::Info(reason.name().into()),
         }
         history.complete(operation, completed);
+        driver.continue_final_requests(history.operation(operation), at);
         if goes_on {
             let script = (&plan.scenario, plan.successors.as_slice());
             driver.ended(script, client, outcome_known, at);

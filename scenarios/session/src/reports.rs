@@ -119,8 +119,7 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
         divergence: core.divergence.as_deref().cloned(),
     };
     let mut storage = replicas_seen(plan, core);
-    let harness = plan.scenario.family().harness();
-    if !plan.descriptor.replicates_keys || harness.is_some_and(|it| !it.is_first_edition()) {
+    if !plan.descriptor.replicates_keys || plan.scenario.cluster.protocol.needs_program() {
         // The other nodes have no engine, which a report would take to mean that they are down.
         storage.retain(|it| it.storage.is_some());
     }
@@ -149,6 +148,7 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
         ..facts(plan, &core.lifecycle, judged, &core.bounds, &end)
     };
     let mut report = leadership::report(plan, core, facts);
+    report.never_begun = core.lifecycle.driver.never_begun_count(&plan.scenario);
     report.mark_gaps(&core.support);
     report.warnings.extend_from_slice(&core.changes.warnings);
     if let Some(inputs) = core

@@ -35,6 +35,10 @@ class Handler(BaseHTTPRequestHandler):
         if ADDRESS == LEADER and "forget" not in sys.argv:
             with open("." + self.path, "wb") as file:
                 file.write(value)
+            if "sync-folder" in sys.argv:  # The file's name then survives, but not its contents.
+                folder = os.open(".", os.O_RDONLY)
+                os.fsync(folder)
+                os.close(folder)
         self.answer(200 if ADDRESS == LEADER else 307)
 
 

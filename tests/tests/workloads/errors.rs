@@ -150,14 +150,14 @@ fn the_report_quotes_the_error_for_an_unsupported_request() {
 }
 
 #[test]
-fn a_call_that_the_seed_does_not_control_makes_a_run_unrepeatable() {
+fn a_call_that_the_seed_does_not_control_makes_a_run_undecided() {
     let report = damaged("echo", |it| Output {
         problem: Some(Problem::Nondeterministic {
             call: "alarm".to_owned(),
         }),
         ..write(it)
     });
-    assert_eq!(failures(&report), [""; 0]);
+    assert!(report.verdicts.iter().all(|it| it.holds.is_none()));
     let text = report.to_short_text(200);
     assert!(
         text.contains("alarm") && text.contains("exact; not repeatable"),

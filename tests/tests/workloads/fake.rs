@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use seedbed_scenarios::programs::{Event, Input, Instance, Output, Program, Tier};
+use seedbed_sim::Span;
 use serde_json::{Value as Json, json};
 
 /// The place where a node has requests served.
@@ -23,6 +24,10 @@ pub(super) struct Fake {
     pub(super) design: Design,
     /// Changes each message before it is written, into any output.
     pub(super) damage: fn(Json) -> Output,
+    /// Decides from a request and its time whether the node is temporarily unavailable.
+    pub(super) refuses: fn(&Json, Span) -> bool,
+    /// The time at which a node loses its data.
+    pub(super) forgets_at: Option<Span>,
     /// Whether `read` returns the counter instead of the set.
     pub(super) counts: bool,
     /// The number of instances that exist.
@@ -36,6 +41,8 @@ impl Fake {
         Self {
             design,
             damage: write,
+            refuses: |_, _| false,
+            forgets_at: None,
             counts: false,
             live: Arc::default(),
             started: Arc::default(),
@@ -93,9 +100,16 @@ impl Instance for Node {
             self.state = State::default();
             return Output::default();
         };
-        let message = self
-            .state
-            .handle(&self.fake, &serde_json::from_str(line).unwrap());
+        let request: Json = serde_json::from_str(line).unwrap();
+        if self.fake.forgets_at.take_if(|at| *at <= input.at).is_some() {
+            self.state.values.clear();
+        }
+        if request["src"] != "c0" && (self.fake.refuses)(&request, input.at) {
+            let body =
+                json!({"type": "error", "code": 11, "in_reply_to": request["body"]["msg_id"]});
+            return write(json!({"src": self.state.name, "dest": request["src"], "body": body}));
+        }
+        let message = self.state.handle(&self.fake, &request);
         (self.fake.damage)(message)
     }
 }

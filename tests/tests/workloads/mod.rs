@@ -1,5 +1,6 @@
 //! The workloads, checks and errors of outside programs, tested with programs that need no process.
 
+mod endings;
 mod errors;
 mod fake;
 mod strictness;
@@ -150,8 +151,8 @@ fn only_the_linearizable_service_makes_a_linearizable_store() {
             1,
         );
         let verdicts = Vec::from_iter(report.verdicts.iter().map(|it| it.holds));
-        assert_eq!(verdicts, [Some(true), Some(holds), Some(true)], "{service}");
-        assert!(report.to_json().contains(r#""msgs-per-op":2000"#));
+        assert_eq!(verdicts[..3], [true, holds, true].map(Some), "{service}");
+        assert!(report.to_json().contains(r#""msgs-per-op":2.0"#));
     }
 }
 
@@ -252,8 +253,8 @@ fn stable_latency_ends_with_the_last_read_that_lacks_an_element() {
     );
     let json: Json = serde_json::from_str(&report.to_json()).unwrap();
     assert_eq!(json["measures"]["stable-latency-max"], 37_980_000, "{json}");
-    // Of six requests, only the final reads of two nodes are forwarded.
-    assert_eq!(json["measures"]["msgs-per-op"], 333);
+    // Of eight requests, only the final reads of two nodes are forwarded.
+    assert_eq!(json["measures"]["msgs-per-op"], 0.25);
     assert_eq!(
         (&json["tier"], &json["repeatable"]),
         (&json!("exact"), &json!(true))

@@ -1,4 +1,4 @@
-//! The faults that the second edition provokes and reports, and correct behaviour next to each.
+//! The faults that the workloads provoke and report, and correct behaviour next to each.
 
 use seedbed_scenarios::programs::{Output, Problem};
 use seedbed_scenarios::report::NarratedReport;
@@ -6,11 +6,7 @@ use seedbed_test_size as size;
 use serde_json::{Value as Json, json};
 
 use super::fake::{Design, Fake, write};
-use super::{NEMESIS, WORKLOADS, failures, recorded, run, scenario};
-
-fn text(workload: &str, more: &str) -> String {
-    super::text(workload, &format!("edition = 2\n{more}"))
-}
+use super::{NEMESIS, WORKLOADS, failures, recorded, run, scenario, text};
 
 fn damaged(text: &str, damage: fn(Json) -> Output) -> NarratedReport {
     let fake = Fake {
@@ -198,8 +194,8 @@ fn a_run_whose_clients_mostly_wait_in_vain_is_undecided() {
             write(it)
         }
     });
-    let progress = report.verdicts.last().unwrap();
-    assert_eq!((&*progress.check, progress.holds), ("progress", None));
+    let progress = report.verdicts.iter().find(|it| it.check == "progress");
+    assert_eq!(progress.unwrap().holds, None);
 }
 
 #[test]

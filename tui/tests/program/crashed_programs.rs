@@ -92,9 +92,13 @@ mod long {
 #[test]
 #[ignore = "needs Python"]
 fn only_an_exit_for_lack_of_a_socket_is_undecided() {
-    let survives = "with contextlib.suppress(OSError): socket.socket()\ntime.sleep(0.1)\nmy_bug";
+    let survives = "with contextlib.suppress(OSError): socket.socket(socket.AF_INET6)\ntime.sleep(0.1)\nmy_bug";
     for (code, status, words) in [
-        ("socket.socket()", 3, "The result is undecided"),
+        (
+            "socket.socket(socket.AF_INET6)",
+            3,
+            "The result is undecided",
+        ),
         (survives, 1, "my_bug"),
     ] {
         let bench = Bench::new();
@@ -104,7 +108,7 @@ fn only_an_exit_for_lack_of_a_socket_is_undecided() {
         );
         let report = crate::bench::text(
             &bench
-                .ends("test -w echo --edition 2 --bin python3 node.py", status)
+                .ends("test -w echo --bin python3 node.py", status)
                 .stdout,
         );
         assert!(report.contains(words), "{report}");

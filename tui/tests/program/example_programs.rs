@@ -104,7 +104,7 @@ fn committing_an_entry_of_an_earlier_term_loses_a_write() {
         assert!(report.contains("leader of term 7"), "{report}");
     }
     let report = with_program(&bench, "correct.py", "run figure-8.toml", 1);
-    assert!(report.contains("linearizable holds, on 1"), "{report}");
+    assert!(report.contains("linearizable holds, on 8"), "{report}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The fourth edition, in which the real machine does not show, and the set-up and steps of servers.
+//! The hiding of the real machine, and the set-up and steps of servers.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
@@ -17,8 +17,7 @@ fn one_node(rest: &str) -> Bench {
     for name in ["socket_table.py", "machine.py"] {
         std::fs::copy(servers.join(name), bench.path(name)).unwrap();
     }
-    let head =
-        "schema = 1\ntitle = 't'\nduration = '5s'\n[cluster]\nprotocol = 'program'\nedition = 4";
+    let head = "schema = 1\ntitle = 't'\nduration = '5s'\n[cluster]\nprotocol = 'program'";
     bench.put(
         "it.toml",
         &format!("{head}\nreplicas = 1\n{HTTP}\n{rest}\n"),

@@ -3,6 +3,7 @@
 
 mod bench;
 mod book_commands;
+mod broken_programs;
 mod calculations;
 mod check;
 mod check_transactions;

@@ -136,7 +136,7 @@ impl Case {
         let (_, after) = after.split_once("\"\"\"").unwrap();
         write!(
             file,
-            "[cluster]\nprotocol = 'program'\nedition = 4\nreplicas = 3\nclient_timeout = '{TIMEOUT}ms'\n\
+            "[cluster]\nprotocol = 'program'\nreplicas = 3\nclient_timeout = '{TIMEOUT}ms'\n\
              unprivileged = true\nadapter = {{ kind = 'postgresql', port = 5432, reads = 'local' }}\n\
              [[cluster.process]]{before}{settings}\"\"\"{after}"
         )

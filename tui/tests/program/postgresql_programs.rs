@@ -27,6 +27,29 @@ fn a_standby_serves_a_stale_read_and_the_seed_repeats_it() {
     }
 }
 
+/// `book/src/failover/postgresql.md` quotes the anomaly and the cure.
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn the_failover_loses_its_write_only_through_the_promotion_of_an_asynchronous_standby() {
+    let sweep = format!("sweep it.toml --seeds 1..2 {SERVERS}");
+    let holds = ("verdict = \"violated\"", "verdict = 'holds'");
+    let no_promotion = ("pg_ctl promote -D data", "pg_ctl --version");
+    let synchronous = (
+        "synchronous_standby_names = ''",
+        "synchronous_standby_names = n1",
+    );
+    for (changes, outcome) in [
+        (&[][..], "VIOLATED"),
+        (&[holds, no_promotion], "OK"),
+        (&[holds, synchronous], "OK"),
+    ] {
+        if let Some(bench) = cluster("failover", changes, "") {
+            let report = report(&bench, &sweep, 0);
+            assert!(report.starts_with(outcome), "{report}");
+        }
+    }
+}
+
 mod long {
     use super::*;
 
@@ -64,11 +87,6 @@ mod long {
                 "backwards-read",
                 "reader reads k1 at n2 and gets nothing",
                 "cluster.adapter.reads=primary",
-            ),
-            (
-                "failover",
-                "user reads k1 at n1 and gets 7",
-                "synchronous_standby_names = n1",
             ),
             (
                 "write-skew",

@@ -128,7 +128,7 @@ impl Case {
 
     /// Writes the real cluster without its failure.
     fn servers(&self, end: u64) -> String {
-        let mut file = self.head(end) + "protocol = 'program'\nedition = 3\nworkload = 'g-set'\n";
+        let mut file = self.head(end) + "protocol = 'program'\nworkload = 'g-set'\n";
         let (mut flags, mut lines, mut quorum) = (String::new(), String::new(), "");
         for (name, value) in &self.settings {
             match *name {

@@ -1,4 +1,4 @@
-//! Real servers under the tracer, and the rules of the third edition.
+//! Real servers under the tracer, and the sockets and processes of any node.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
@@ -22,7 +22,7 @@ pub(crate) fn bench(check: &str, rest: &str) -> Bench {
         "schema = 1\ntitle = 't'\nduration = '5s'\nnetwork.delay = '10ms'\n\
          load = [{{ name = 'user', kind = 'open', rate_per_second = 10, clients = 2 }}]\n\
          expect = [{{ check = '{check}', verdict = 'holds' }}]\n\
-         [cluster]\nprotocol = 'program'\nedition = 3\nreplicas = 2\n{rest}\n"
+         [cluster]\nprotocol = 'program'\nreplicas = 2\n{rest}\n"
     );
     bench.put("it.toml", &file);
     bench
@@ -48,9 +48,9 @@ pub(crate) fn report(bench: &Bench, command: &str, status: i32) -> String {
     Vec::from_iter(report.split_whitespace()).join(" ")
 }
 
-/// Returns the report of a run that was aborted, and therefore missed its expectation.
+/// Returns the report of a run that was aborted.
 pub(crate) fn undecided(bench: &Bench, command: &str) -> String {
-    let report = report(bench, command, 1);
+    let report = report(bench, command, 3);
     assert!(report.starts_with("UNDECIDED"), "{report}");
     report
 }
@@ -69,18 +69,17 @@ fn mistakes_in_commands_and_requests_have_their_place() {
         (
             "serve",
             "serve {n2}",
-            "13:11: error: `command` has the unknown placeholder `{n2}`",
+            "12:11: error: `command` has the unknown placeholder `{n2}`",
         ),
         ("serve", "\"serve", "`command` is not a command"),
         (
             "ready = 8000",
             "file = '../x'",
-            "14:8: error: `file` is not the name of a file",
+            "13:8: error: `file` is not the name of a file",
         ),
         ("GET /{key}", "GET /", "nor `body` uses `{key}`"),
         ("GET /{key}", "GET /{from}", "has no field `{from}`"),
         ("absent = 404", "mismatch = 404", "`mismatch`"),
-        ("edition = 3", "edition = 2", "needs the third edition"),
         (
             "ready = 8000",
             "retry = true",
@@ -136,7 +135,7 @@ fn a_template_that_finds_no_value_passes_nothing() {
             .replace("absent = 404", "absent = 404, value = '/missing'"),
     );
     let report = report(&bench, "run it.toml --server web_store.py", 1);
-    assert!(report.contains("no read returned a value"), "{report}");
+    assert!(report.starts_with("VIOLATED"), "{report}");
 }
 
 #[test]
@@ -219,12 +218,9 @@ fn parent_and_child_agree_on_their_ids() {
 
 #[test]
 #[ignore = "needs Python"]
-fn a_bounded_spin_is_cheap_except_in_the_second_edition() {
-    let median = |options| {
-        let report = echo("for _ in range(120): os.sched_yield()", options, 0);
-        report["latencies"][0]["p50_us"].as_u64().unwrap()
-    };
-    assert!(median("") < 1_000 && median("--edition 2") > 20_000);
+fn a_bounded_spin_is_cheap() {
+    let report = echo("for _ in range(120): os.sched_yield()", "", 0);
+    assert!(report["latencies"][0]["p50_us"].as_u64().unwrap() < 1_000);
 }
 
 #[test]
@@ -371,14 +367,8 @@ mod long {
             .into_iter()
             .filter(|_| is_installed("etcd"))
         {
-            let changes = [("edition = 4", "edition = 4\ncrashes = 'power'")];
-            let runs = [(); 2].map(|()| {
-                json(
-                    &starter(kind, &changes, FAULTS),
-                    "run it.toml --server etcd",
-                    0,
-                )
-            });
+            let runs =
+                [(); 2].map(|()| json(&starter(kind, &[], FAULTS), "run it.toml --server etcd", 0));
             assert_eq!(
                 (&runs[0]["digest"], &runs[0]["repeatable"]),
                 (&runs[1]["digest"], &true.into())

@@ -116,7 +116,13 @@ fn the_printed_commands_repeat_and_shrink_an_exact_run() {
     assert!(picture.contains(">n0<"), "{picture}");
     assert!(!picture.contains("lin-kv"), "an unused service has a lane");
     bench.prints(printed("shrink  "));
-    assert_eq!(bench.get("small.toml").matches("[[step]]").count(), 2);
+    // The final requests alone get the same ID from both nodes.
+    assert_eq!(bench.get("small.toml").matches("[[step]]").count(), 0);
+    assert!(
+        bench
+            .prints("run small.toml --bin ./node.sh")
+            .contains("generated twice")
+    );
     // A node that differs in its second run is not hidden by the record of the first.
     let outside = format!(
         "echo >>{0}; count=$(wc -l <{0})",
@@ -142,7 +148,8 @@ fn the_printed_commands_repeat_and_shrink_an_exact_run() {
 #[test]
 fn a_pass_without_any_fault_gets_a_warning() {
     let command = format!(
-        "{TEST} --tier recorded --nemesis partition --nemesis-interval 1000 --edition 1 -- unique"
+        "{} --tier recorded --nemesis partition -- unique",
+        TEST.replace("--node-count 2", "--node-count 1")
     );
     let report = text(&bench().ends(&*command, 0).stdout);
     assert!(report.contains("`partition` injected no fault"), "{report}");

@@ -97,10 +97,6 @@ fn a_node_that_logs_large_values_is_undecided() {
 fn the_clock_is_later_than_a_recent_epoch() {
     let hook = "assert time.gmtime().tm_year == 2035";
     report(hook, IDS, 0);
-    assert_says(
-        &report(hook, &format!("{IDS} --edition 1"), 1),
-        "AssertionError",
-    );
 }
 
 #[test]

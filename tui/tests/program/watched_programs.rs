@@ -72,7 +72,11 @@ fn a_crash_at_a_disk_operation_starts_a_server_once() {
         )
     };
     let head = format!("fault = [{}]", Vec::from_iter((1..4).map(crash)).join(", "));
-    let bench = scripted(&head, "", "open('STARTS', 'a').write('.')");
+    let bench = scripted(
+        &head,
+        "crashes = 'simple'",
+        "open('STARTS', 'a').write('.')",
+    );
     let starts = bench.path("starts").display().to_string();
     bench.put(
         "script.py",
@@ -136,10 +140,10 @@ open('{file}.new', 'x')"
 
 #[test]
 #[ignore = "needs Python"]
-fn new_files_have_a_fixed_time_and_folders_keep_their_modes_in_a_power_cut() {
+fn new_files_have_a_simulated_time_and_folders_keep_their_modes_in_a_power_cut() {
     let script = "if not os.path.exists('data'): os.mkdir('data', 0o700)
 assert os.stat('data').st_mode & 0o777 == 0o700
-assert os.stat('data').st_mtime == os.fstat(os.open('.', 0)).st_ctime == 2051222400
+assert 2051222400 <= os.stat('data').st_mtime <= os.fstat(os.open('.', 0)).st_ctime <= time.time()
 assert os.popen('stat -c %Y data').read() == '2051222400\\n'
 assert os.stat(os.__file__).st_mtime < 2051222400";
     let bench = scripted(CRASH, "crashes = 'power'\ndisk.crash = 'keep'", script);
@@ -162,7 +166,8 @@ fn a_restart_waits_for_each_process_as_the_first_start_does() {
         command = 'sh -c \"rm -f up; sleep 0.2; touch up; echo up; exec sleep 999\"'";
     let eager =
         "[[cluster.process]]\ncommand = 'sh -c \"sleep 0.1; test -e up && exec sleep 999\"'";
-    node(CRASH, &format!("{slow}\n{eager}\n{STORE}")).ends(RUN, 0);
+    let processes = format!("crashes = 'simple'\n{slow}\n{eager}\n{STORE}");
+    node(CRASH, &processes).ends(RUN, 0);
 }
 
 /// Returns a node whose store has `new` in place of `old` in its source.

@@ -29,13 +29,6 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Runs a saved finding as it is written, and returns any violation that counts in a hunt.
-    #[doc(hidden)]
-    pub fn of_replay(scenario: &Scenario, seed: Seed) -> Option<Self> {
-        let report = seedbed_session::open("", scenario.clone(), seed, Keep::Digest).outcome();
-        Claims::of(scenario, seed).finding(&report, scenario.clone())
-    }
-
     /// Returns the text of a scenario file that carries the seed.
     pub fn to_toml(&self) -> String {
         write_with_seed(&self.scenario, &Comments::default(), self.seed)
@@ -218,6 +211,5 @@ fn holds(check: &'static str) -> Expectation {
 
 /// Returns whether a scenario is a script, and a run of it ended before all its steps began.
 pub(super) fn skips_steps(scenario: &Scenario, report: &Report) -> bool {
-    let counts = report.operations;
-    scenario.loads.is_empty() && counts.ok + counts.fail + counts.info < scenario.steps.len() as u64
+    scenario.loads.is_empty() && report.never_begun > 0
 }

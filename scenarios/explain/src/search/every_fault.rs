@@ -86,8 +86,10 @@ impl<'a> EveryFault<'a> {
         if scenario.steps.is_empty() || !scenario.loads.is_empty() || !scenario.nemeses.is_empty() {
             return Err("expected a script, with [[step]] tables and no [[load]] or [[nemesis]]");
         }
+        let mut claims = Claims::of(scenario, seed);
+        claims.scenario.cluster.protocol.prepare_for_crashes();
         Ok(Self {
-            claims: Claims::of(scenario, seed),
+            claims,
             seed,
             planted: &(),
         })

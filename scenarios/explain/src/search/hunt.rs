@@ -6,10 +6,9 @@
 use std::any::Any;
 
 use seedbed_checkers::checkers::dataflow::RECOVERY;
-use seedbed_checkers::checkers::linearizable;
 use seedbed_model::families::{Harness, hunting};
 use seedbed_model::file::{self, Protocols, Scenario};
-use seedbed_report::{Conclusion, VerdictReport};
+use seedbed_report::Conclusion;
 use seedbed_search::strategy::{Adversary, Strike, Target};
 pub use seedbed_search::{Hazard, Strategy};
 use seedbed_session::steered::{self, Bursts, Hunted};
@@ -17,7 +16,7 @@ use seedbed_sim::{CrashPolicy, Fault, Instant, Seed, Span, Stream};
 
 use super::claims::{Claims, Finding, PROGRESS, skips_steps};
 use super::variants;
-use crate::sweep::{FileHeader, FileLine, HuntCoverage, HuntScope, SeedResult, Signs, Until};
+use crate::sweep::{FileHeader, FileLine, HuntCoverage, HuntScope, SeedResult, Until};
 
 /// A scenario that is prepared for hunting.
 #[derive(Clone, Debug)]
@@ -125,7 +124,6 @@ impl Hunt {
     pub fn run_with_bug(&self, seed: u64, planted: &dyn Any) -> (SeedResult, Option<Finding>) {
         let hunted = self.hunted(seed, planted);
         let (mut report, history) = (hunted.session.outcome(), hunted.session.history());
-        let signs = Signs::of(&hunted.scenario, &history);
         for it in &mut report.verdicts {
             let reason = match &*it.check {
                 PROGRESS if it.holds == Some(false) => it.summary.clone(),
@@ -141,11 +139,7 @@ impl Hunt {
             .finding(&report, hunted.scenario)
             .filter(|_| !hunted.is_cut_short);
         let mut line = FileLine::new(&report, &history);
-        let is_only_untested = |verdict: &VerdictReport| {
-            verdict.name() == linearizable::NAME && !verdict.undecided && signs.lacks_values()
-        };
-        let is_undecided =
-            |verdict| self.claims.is_undecided(verdict) && !is_only_untested(verdict);
+        let is_undecided = |verdict| self.claims.is_undecided(verdict);
         // Faults can keep one run from testing anything. The tally sees whether all runs were like that.
         let doubt = (report.verdicts.iter()).find(|it| it.undecided && is_undecided(it));
         line.concern = doubt.filter(|_| finding.is_none()).map(|doubt| {
@@ -164,7 +158,6 @@ impl Hunt {
             incomplete: skips_steps(&self.claims.scenario, &report),
             kinds: hunted.kinds.into_iter().map(str::to_owned).collect(),
             undecided: hunted.is_cut_short || report.verdicts.iter().any(is_undecided),
-            signs,
         });
         (
             SeedResult {
@@ -204,6 +197,10 @@ impl Hunt {
             .pick(&self.variants)
             .expect("the scenario itself is one")
             .clone();
+        let crashing = [Hazard::Crashes, Hazard::MinorityDown];
+        if (self.target.hazards.iter()).any(|hazard| crashing.contains(hazard)) {
+            scenario.cluster.protocol.prepare_for_crashes();
+        }
         // Only a patient client sees the answer that comes after several faults.
         if random.below(3) > 0 && scenario.changes.is_empty() {
             let timeout = &mut scenario.cluster.client_timeout;

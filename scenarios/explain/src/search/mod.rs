@@ -8,6 +8,7 @@ mod claims;
 mod designs;
 pub mod every_fault;
 pub mod hunt;
+mod replay;
 pub mod shrink;
 mod timed;
 mod variants;
@@ -15,3 +16,4 @@ pub mod why;
 
 pub use claims::Finding;
 pub(crate) use claims::PROGRESS;
+pub use replay::Replay;

@@ -7,7 +7,7 @@ use seedbed_search::{Hazard, Strategy};
 use serde::{Deserialize, Serialize};
 
 use super::tally::Remarks;
-use super::{FileLine, Signs, Summary, short, text};
+use super::{FileLine, Summary, short, text};
 use crate::search::PROGRESS;
 
 /// The end of the warning about runs that skipped steps of a script.
@@ -48,8 +48,6 @@ pub struct HuntCoverage {
     /// The name of the seed's strategy, or `None` for the independent one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub strategy: Option<String>,
-    #[serde(default, skip_serializing_if = "Signs::is_empty")]
-    pub(crate) signs: Signs,
 }
 
 impl HuntScope {
@@ -99,8 +97,6 @@ pub(super) struct HuntTally {
     /// The strategy of the first seed that failed.
     #[serde(skip)]
     failing_strategy: Option<Strategy>,
-    #[serde(skip)]
-    signs: Signs,
 }
 
 impl HuntTally {
@@ -116,7 +112,6 @@ impl HuntTally {
             undecided_runs: 0,
             incomplete_runs: 0,
             failing_strategy: None,
-            signs: Signs::default(),
         }
     }
 
@@ -126,7 +121,6 @@ impl HuntTally {
                 self.failing_strategy = coverage.known_strategy();
             }
             self.faults = self.faults.saturating_add(coverage.faults);
-            self.signs += coverage.signs;
             self.undecided_runs += u64::from(coverage.undecided);
             self.incomplete_runs += u64::from(coverage.incomplete);
             self.unseen_messages
@@ -165,8 +159,6 @@ impl HuntTally {
         } else if (summary.verdicts.iter()).any(|row| row.check == PROGRESS && row.held == 0) {
             // A store that refuses every write is linearizable.
             Some("the program passed the check `progress` in no run".into())
-        } else if let Some(missing) = self.signs.missing() {
-            Some(missing.to_owned())
         } else if self.incomplete_runs == summary.runs {
             Some(
                 "every run ended before all steps had begun; raise the scenario's duration"

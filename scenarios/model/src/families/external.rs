@@ -128,7 +128,15 @@ impl Protocol {
         }
     }
 
-    /// Replaces the commands and the adapter of its real servers by those of `other`.
+    /// Lets crashes that a search adds to the run of an outside program act like those of a file.
+    #[doc(hidden)]
+    pub fn prepare_for_crashes(&mut self) {
+        if let Self::Program(settings) = self {
+            settings.prepare_for_crashes();
+        }
+    }
+
+    /// Replaces the processes and the adapter of its real servers by those of `other`.
     #[doc(hidden)]
     pub fn copy_servers_from(&mut self, other: &Self) {
         if let (Self::Program(own), Self::Program(other)) = (self, other) {

@@ -6,6 +6,8 @@ use seedbed_checkers::history::{Function, History, Operation};
 use seedbed_programs::Record;
 use seedbed_sim::{Fault, Instant, NodeId, Span, Stream};
 
+use super::FinalRequests;
+
 /// The kind of the note that ends a run because a node no longer reads its input.
 pub const STOPPED_READING: &str = "stopped-reading";
 
@@ -32,14 +34,17 @@ pub trait Harness {
     /// Returns the time from healing until the final requests, if the workload has any.
     fn rest(&self) -> Option<Span>;
 
-    /// Returns the statement that every replica gets at the end, unless there is nothing to ask.
+    /// Returns the requests that end a run, unless it replays a record that was made without them.
+    fn final_requests(&self, history: &History, replica_count: usize) -> Option<FinalRequests>;
+
+    /// Returns the only statement that every replica gets at the end of such a record, if any.
     fn final_statement(&self, history: &History) -> Option<String>;
 
     /// Returns the names of the checks that every run makes.
     fn check_names(&self) -> Vec<&'static str>;
 
-    /// Returns whether the run keeps the rules of the first edition, in which loads do not wait for
-    /// the nodes to start, and JSON gives ratios in thousandths.
+    /// Returns whether the run replays a record of the first edition, in which loads do not wait for
+    /// the nodes to start.
     fn is_first_edition(&self) -> bool;
 
     /// Returns whether the nodes are real servers, whose messages explanations cannot read.

@@ -97,7 +97,9 @@ pub use leaderless::Settings as Leaderless;
 pub use leaderless::quorums_alone;
 pub use multi_leader::Settings as MultiLeader;
 pub use partitioned::Settings as Partitioned;
-pub use program::{Node as ProgramNode, Settings as Program, Transcript};
+pub use program::{
+    FinalRequest, FinalRequests, Node as ProgramNode, Settings as Program, Transcript,
+};
 pub use seedbed_protocols::replication::single_leader::apply::{Apply, Order};
 pub use seedbed_protocols::replication::single_leader::{
     Acknowledgement, Arbitration, Choice, Choose, CommitPoint, Guard, Guarded, Keep, Level,

@@ -20,7 +20,7 @@ const FAILED_SYNCS: &[(&str, FailedSync)] = &[
 
 /// The message, and what is expected, for a setting or a fault that an outside program would not notice.
 pub(super) const NOT_FOR_PROGRAMS: &str = "does not reach the files of an outside program";
-pub(super) const POWER_CUTS: &str = "a crash instead, with `crashes = \"power\"` in [cluster]";
+pub(super) const POWER_CUTS: &str = "a crash instead";
 
 /// The minimum disk size. A replica cannot create its files on a smaller disk.
 const BYTES_MIN: u64 = 4_096;

@@ -27,8 +27,8 @@ pub(super) struct Plan {
     pub(super) commands: Vec<Vec<String>>,
     /// The command of the user's adapter.
     pub(super) adapter: Vec<String>,
-    /// The whole environment of the processes, from the fourth edition on.
-    pub(super) environment: Option<Vec<(String, String)>>,
+    /// The whole environment of the processes.
+    pub(super) environment: Vec<(String, String)>,
 }
 
 /// A program or a file, and the name by which commands refer to it.
@@ -78,7 +78,6 @@ fn in_debian_postgresql(name: &Path) -> Option<PathBuf> {
 /// Returns the command of a node's supervisor.
 pub(super) fn supervisor(
     (network, servers): (Network, &Servers),
-    is_isolated: bool,
     given: &Commands,
 ) -> Result<Launch, String> {
     let (programs, adapter) = (&given.servers, given.launch.as_ref());
@@ -110,7 +109,7 @@ pub(super) fn supervisor(
         },
         commands,
         adapter,
-        environment: is_isolated.then(|| environment(given)),
+        environment: environment(given),
     };
     let plan = serde_json::to_string(&plan).expect("it has only numbers and strings");
     let mut launch = Launch::of_file("/proc/self/exe".as_ref());

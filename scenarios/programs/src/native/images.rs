@@ -44,19 +44,17 @@ impl Images {
     pub(super) fn copy(
         &self,
         setup: &Servers,
-        edition: Option<u8>,
         builder: Node,
         folder: &Path,
     ) -> Result<Vec<Remark>, Failure> {
         let mut boot = Boot {
             node: "setup".to_owned(),
-            network: Some(Network { index: 0, count: 1 }),
+            network: Some(Network::ALONE),
             servers: Some(Box::new(Servers {
                 is_setup: true,
                 ready_millis: Some(TIME_MAX.as_nanos() / 1_000_000),
                 ..setup.clone()
             })),
-            edition,
             ..Boot::default()
         };
         boot.seed = xxh3_64(&serde_json::to_vec(&boot).expect("it has only numbers and strings"));

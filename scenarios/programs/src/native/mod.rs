@@ -307,13 +307,12 @@ impl Node {
     fn first_folder(&mut self, boot: Option<&Boot>) -> Result<TempDir, Problem> {
         let folder = tempfile::tempdir_in(&self.program.setup.folder);
         let folder = folder.map_err(|it| cannot("create a temporary folder", &it))?;
-        let Some((boot, servers)) = boot.and_then(|boot| Some((boot, boot.servers.as_ref()?)))
-        else {
+        let Some(servers) = boot.and_then(|boot| boot.servers.as_ref()) else {
             return Ok(folder);
         };
         if let Some(setup) = &servers.setup {
             let builder = Self::new(&self.program);
-            let remarks = (self.program.images).copy(setup, boot.edition, builder, folder.path());
+            let remarks = (self.program.images).copy(setup, builder, folder.path());
             let remarks = remarks.map_err(|failure| {
                 self.setup_log = failure.log;
                 Problem::CannotStart(format!("its set-up {}", failure.reason))
@@ -333,8 +332,7 @@ impl Node {
             _ => None,
         };
         let servers = boot.and_then(|it| it.network.zip(it.servers.as_deref()));
-        let is_isolated = boot.is_some_and(|boot| boot.edition >= Some(4));
-        let supervisor = servers.map(|it| cluster::supervisor(it, is_isolated, commands));
+        let supervisor = servers.map(|it| cluster::supervisor(it, commands));
         let supervisor = supervisor.transpose().map_err(Problem::CannotStart)?;
         let own = commands
             .launch
@@ -358,7 +356,11 @@ impl Node {
             .and_then(|it| it.disk)
             .is_some_and(|it| it.can_lose_power)
         {
-            return Err(failed(io::Error::other("power cuts need the exact tier")));
+            return Err(Problem::CannotStart(
+                "a crash loses unsynced data, which needs the exact tier; to keep that data, set \
+                 `crashes = \"kill\"` in [cluster]"
+                    .into(),
+            ));
         }
         recorded::start(command).map_err(failed)
     }

@@ -90,9 +90,7 @@ fn execution(plan: &Plan, core: &Core) -> Option<Execution> {
     let tier = harness.record()?.tier();
     let mut series = core.milestones.series.iter();
     let repeatable = tier == Tier::Exact && series.all(|it| it.kind.0 != UNREPEATABLE);
-    let mut execution = Execution::new(tier, repeatable);
-    execution.has_plain_ratios = !harness.is_first_edition();
-    Some(execution)
+    Some(Execution::new(tier, repeatable))
 }
 
 /// Returns the main lines of the story, each at the event after which it is true.

@@ -64,9 +64,6 @@ pub(super) struct Arguments {
     /// The names of the nodes, separated by commas, unless --node-count is given
     #[arg(short, long, alias = "node", value_name = "NAMES", value_delimiter = ',', value_parser = parse_name, help_heading = LOAD)]
     nodes: Vec<String>,
-    /// The version of the workloads and faults; 1 and 2 repeat the runs of earlier releases
-    #[arg(long, value_name = "N", default_value_t = Program::EDITION, value_parser = value_parser!(u64).range(1..=Program::EDITION), help_heading = LOAD)]
-    pub(super) edition: u64,
     /// How long requests are made, in simulated seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 60.0, value_parser = between(0.001, 86_400.0), help_heading = LOAD)]
     pub(super) time_limit: f64,
@@ -138,9 +135,7 @@ impl Arguments {
 
     /// Returns the scenario's `crashes`, if the test has any.
     pub(super) fn crashes(&self) -> Option<&'static str> {
-        match [Nemesis::Kill, Nemesis::Power]
-            .map(|it| self.edition > 1 && self.nemesis.contains(&it))
-        {
+        match [Nemesis::Kill, Nemesis::Power].map(|it| self.nemesis.contains(&it)) {
             [false, false] => None,
             [true, false] => Some("kill"),
             [false, true] => Some("power"),
@@ -180,9 +175,9 @@ pub(super) enum Nemesis {
     /// Groups of nodes cannot reach each other
     Partition,
     /// Nodes are killed, also between their file operations, and later restarted
-    #[value(alias = "crash")]
     Kill,
     /// Like kill, but the nodes also lose what they had not synced
+    #[value(alias = "crash")]
     Power,
     /// A node stops for a while
     Pause,

@@ -15,10 +15,6 @@ pub(super) fn text(arguments: &Arguments) -> anyhow::Result<String> {
         SortedSet::from_iter(&names).len() == names.len() && names.len() as u64 <= NODES_MAX,
         "--nodes takes at most {NODES_MAX} names, each only once"
     );
-    ensure!(
-        arguments.edition > 1 || !arguments.nemesis.contains(&Nemesis::Power),
-        "--nemesis power needs --edition 2"
-    );
     let mut text = cluster(arguments) + &network(arguments);
     if arguments.rate > 0.0 {
         text += &load(arguments)?;
@@ -78,10 +74,8 @@ fn cluster(arguments: &Arguments) -> String {
     ] {
         text.extend(word.map(|it| format!("{name} = \"{it}\"\n")));
     }
-    let edition = Some(arguments.edition).filter(|it| *it > 1);
-    let has_skew = edition.is_some() && (workload == "kafka" || workload.starts_with("txn"));
+    let has_skew = workload == "kafka" || workload.starts_with("txn");
     for (name, number) in [
-        ("edition", edition),
         ("key_count", arguments.key_count.or(has_skew.then_some(10))),
         ("transaction_length_max", arguments.max_txn_length),
         ("writes_per_key_max", arguments.max_writes_per_key),
@@ -145,7 +139,6 @@ fn nemesis(kind: Nemesis, arguments: &Arguments) -> anyhow::Result<String> {
     let (name, faults, at_most) = match kind {
         Nemesis::None => return Ok(String::new()),
         Nemesis::Partition => ("partition", r#""partition", "partition-shape""#, 1),
-        Nemesis::Kill if arguments.edition == 1 => ("kill", r#""crash""#, 1),
         Nemesis::Kill => ("kill", CRASHES, 1),
         Nemesis::Power => ("power", CRASHES, 1),
         Nemesis::Pause => ("pause", r#""pause""#, 1),

@@ -111,7 +111,7 @@ impl Node {
         }
     }
 
-    /// Starts or restarts the node by the rules of the second edition.
+    /// Starts or restarts the node, with rules for its disk.
     fn boot(&mut self, seed: u64, disk: Option<DiskRules>) {
         let mut boot = Boot::default();
         (boot.node, boot.seed, boot.disk) = ("n0".to_owned(), seed, disk);

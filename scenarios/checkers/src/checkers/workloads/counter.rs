@@ -1,10 +1,10 @@
 //! A counter, whose final value must be the sum of the acknowledged additions and of any subset of
 //! the additions with an unknown outcome.
 
-use super::{finals, first_of, node, requiring_finals, witness};
+use super::{end, finals, first_of, node, requiring_finals, up_to_finals, witness};
 use crate::checkers::story::counted;
-use crate::checkers::{Question, Ruling, Unsupported};
-use crate::history::{Function, Operation};
+use crate::checkers::{Finding, Question, Ruling, Unsupported};
+use crate::history::{Function, History, Operation};
 
 /// The most ranges of legal values. Small amounts merge into a few ranges.
 const RANGES_MAX: usize = 4_096;
@@ -14,8 +14,7 @@ const SHOWN_MAX: usize = 6;
 
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
-    let additions: Vec<(&Operation, i128)> = history
-        .operations()
+    let additions: Vec<(&Operation, i128)> = up_to_finals(history)
         .filter_map(|operation| match operation.function {
             Function::Add(amount) if !operation.is_fail() => Some((operation, amount.into())),
             _ => None,
@@ -53,7 +52,37 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         let summary = format!("{} ends with {value} instead of {sum}", node(read));
         witness(history, &shown, summary, &conclusion)
     });
-    Ok(requiring_finals(history, ruling))
+    if ruling.finding != Finding::Holds {
+        return Ok(ruling);
+    }
+    Ok(requiring_finals(
+        history,
+        impossible_reads(history, &additions),
+    ))
+}
+
+/// Finds the reads outside the range of what the additions that had begun can add up to.
+fn impossible_reads(history: &History, additions: &[(&Operation, i128)]) -> Ruling {
+    // The lowest and the highest sum of any of the first 0, 1, 2, … additions.
+    let mut ranges = vec![(0, 0)];
+    for &(_, amount) in additions {
+        let (low, high) = ranges[ranges.len() - 1];
+        ranges.push((low + amount.min(0), high + amount.max(0)));
+    }
+    let wrong = up_to_finals(history).filter_map(|read| {
+        let value = i128::from(read.returned()?.as_int()?);
+        let begun = additions.partition_point(|(addition, _)| addition.invoked_at <= end(read));
+        let (low, high) = ranges[begun];
+        (!(low..=high).contains(&value)).then_some((read, value, low, high))
+    });
+    first_of(wrong, |(read, value, low, high)| {
+        let summary = format!(
+            "{} returned {value}, which no additions explain",
+            node(read)
+        );
+        let conclusion = format!("The additions that had begun allow only {low} to {high}.");
+        witness(history, &[read], summary, &conclusion)
+    })
 }
 
 /// Returns the inclusive ranges of the values that result if `amount` may or may not be added.

@@ -29,6 +29,9 @@ use crate::history::{Completion, Function, History, Operation};
 /// The load of the requests that follow healing. No scenario can give a load this name.
 pub const FINAL: &str = "final requests";
 
+/// The load of the write and the read that follow those, once they have all succeeded.
+pub const FRESH: &str = "fresh requests";
+
 /// The name of the check that fails if a program exits or breaks the protocol.
 pub const PROGRAM_ERROR: &str = "no-program-error";
 
@@ -73,7 +76,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     ),
     entry(
         "counter-sum",
-        "In the end, every node returns the sum of the additions.",
+        "In the end, every node returns the sum of the additions, and no read returns what they cannot add up to.",
         counter::check,
     ),
     entry(
@@ -156,8 +159,25 @@ fn finals(history: &History) -> impl Iterator<Item = &Operation> {
     history.operations().filter(|it| &*it.load == FINAL)
 }
 
+/// Returns whether an operation is one of those with which Seedbed ends a run.
+pub fn is_final(operation: &Operation) -> bool {
+    [FINAL, FRESH].contains(&&*operation.load)
+}
+
+/// Iterates over the operations that the final reads can show, and over those reads.
+fn up_to_finals(history: &History) -> impl Iterator<Item = &Operation> {
+    (history.operations()).filter(|operation| &*operation.load != FRESH)
+}
+
 /// Turns "holds" into "undecided" unless every node answered its final request.
 fn requiring_finals(history: &History, ruling: Ruling) -> Ruling {
+    // Any final read that failed was then repeated with success.
+    if history
+        .operations()
+        .any(|operation| &*operation.load == FRESH)
+    {
+        return ruling;
+    }
     let (count, answered) = finals(history).fold((0, 0), |(count, answered), it| {
         (count + 1, answered + usize::from(it.is_ok()))
     });
@@ -179,7 +199,12 @@ fn node(operation: &Operation) -> &str {
 }
 
 /// Creates a witness whose story lists the operations in order, and ends with `conclusion`.
-fn witness(history: &History, shown: &[&Operation], summary: String, conclusion: &str) -> Witness {
+pub fn witness(
+    history: &History,
+    shown: &[&Operation],
+    summary: String,
+    conclusion: &str,
+) -> Witness {
     let mut shown = shown.to_vec();
     shown.sort_unstable_by_key(|it| it.id);
     shown.dedup_by_key(|it| it.id);

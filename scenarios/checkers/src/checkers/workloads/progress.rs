@@ -4,7 +4,7 @@ use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::Span;
 
 use super::log::offsets;
-use super::{ABSENT_KEY, FINAL, OTHER_VALUE, end, failure, node, witness, words};
+use super::{ABSENT_KEY, FINAL, OTHER_VALUE, end, failure, node, up_to_finals, witness, words};
 use crate::checkers::story::{clock, noun};
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::{Completion, Function, Operation, Value};
@@ -26,7 +26,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             0,
         ))
     };
-    let requests = Vec::from_iter(history.operations().filter(|it| was_sent(it)));
+    let requests = Vec::from_iter(up_to_finals(history).filter(|it| was_sent(it)));
     let mut by_type: SortedMap<&str, Vec<&Operation>> = SortedMap::new();
     for operation in &requests {
         by_type
@@ -56,7 +56,9 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     }
     let own = Vec::from_iter(requests.iter().copied().filter(|it| &*it.load != FINAL));
     match own.first() {
-        None if requests.is_empty() => return Ok(Ruling::undecided("the run made no requests")),
+        None if history.operations().next().is_none() => {
+            return Ok(Ruling::undecided("the run made no requests"));
+        }
         None => return Ok(Ruling::undecided("the run made only final requests")),
         Some(first) if !own.iter().any(|it| is_served(it)) => {
             return violated(first, "no request succeeded".to_owned());

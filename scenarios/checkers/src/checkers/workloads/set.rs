@@ -3,7 +3,7 @@
 use seedbed_ordered::SortedMap;
 use seedbed_sim::Span;
 
-use super::{end, finals, first_of, node, requiring_finals, witness};
+use super::{end, finals, first_of, node, requiring_finals, up_to_finals, witness};
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::{Function, History, Operation, Value};
 
@@ -27,7 +27,7 @@ struct Elements<'a> {
 impl<'a> Elements<'a> {
     fn of(history: &'a History) -> Self {
         let mut all = Self::default();
-        for insertion in history.operations().filter(|it| !it.is_fail()) {
+        for insertion in up_to_finals(history).filter(|it| !it.is_fail()) {
             if let Function::Insert(value) = &insertion.function {
                 let element = all.by_value.entry(value).or_insert(Element {
                     insertion,
@@ -37,7 +37,7 @@ impl<'a> Elements<'a> {
                 element.show(insertion);
             }
         }
-        for read in history.operations() {
+        for read in up_to_finals(history) {
             if let Some(values) = read.returned().and_then(Value::as_list) {
                 all.add_read(read, values);
             }

@@ -1,7 +1,7 @@
 //! Rewrites a run as an explicit scenario, replacing generated operations and random samples with
 //! fixed values.
 
-use seedbed_checkers::checkers::workloads::FINAL;
+use seedbed_checkers::checkers::workloads::is_final;
 use seedbed_checkers::history::{Function, Operation};
 use seedbed_model::file::model::{
     ChangeAction, Guard, Guarded, RequestLevel, Routing, Scenario, Step, TimedFault, When,
@@ -60,7 +60,7 @@ pub(super) fn write_down(
 fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>) -> ExplicitRun {
     let mut operations = run.operations();
     // The workload makes its final requests again.
-    operations.retain(|it| &*it.load != FINAL);
+    operations.retain(|operation| !is_final(operation));
     let sent = run.messages();
     let mut written = scenario.clone();
     written.loads.clear();

@@ -380,7 +380,7 @@ impl<'a> Narrative<'a> {
     fn wrong_sum(&mut self, read: &Operation) -> Option<()> {
         let (run, answer) = (self.run, self.run.answer(read)?);
         let amount = |it: &Operation| match it.function {
-            Function::Add(amount) if it.is_ok() => i128::from(amount),
+            Function::Add(amount) if it.is_ok() && it.invoked_at <= answer.at => i128::from(amount),
             _ => 0,
         };
         let additions = Vec::from_iter(run.history.operations().filter(|it| amount(it) != 0));

@@ -3,8 +3,9 @@
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::checkers::{self, Judgement, Terms, Verdict, Witness};
-use seedbed_checkers::history::{History, Operation, Value};
+use seedbed_checkers::history::{History, Value};
 
+use super::finals::{self, LIVENESS};
 use super::settings::{Settings, Workload};
 use crate::cluster::Abort;
 use crate::families::Harness;
@@ -16,7 +17,7 @@ impl Checks for Settings {
         let verdict = |check| Verdict {
             check,
             terms: Terms::default(),
-            judgement: judgement(check, run),
+            judgement: judgement(self, check, run),
         };
         let mut verdicts = Vec::from_iter(self.check_names().into_iter().map(verdict));
         if self.workload == Workload::RwRegister
@@ -28,33 +29,11 @@ impl Checks for Settings {
                     .to_owned(),
             );
         }
-        if self.workload == Workload::LinKv
-            && matches!(verdicts[1].judgement, Judgement::Holds)
-            && let Some(reason) = unusable_reads(run.question.history)
-        {
-            verdicts[1].judgement = Judgement::NotJudged(reason);
-        }
         verdicts
     }
 }
 
-/// Says so if writes succeed, but reads only for keys without a value, as with a wrong template.
-fn unusable_reads(history: &History) -> Option<String> {
-    const COUNT_MIN: usize = 5;
-    let is_written = |it: &&Operation| it.is_update() && it.is_ok();
-    let written = history.operations().filter(is_written).count();
-    // A read before the first write had no value to return, so it says nothing about a template.
-    let unknown = (history.operations().skip_while(|it| !is_written(it)))
-        .filter(|it| !it.is_update() && !it.is_ok() && !it.is_fail())
-        .count();
-    let mut reads = history.operations().filter(|it| !it.is_update());
-    let has_value = reads.any(|it| matches!(it.returned(), Some(Value::Int(_))));
-    (unknown.min(written) >= COUNT_MIN && !has_value).then(|| {
-        format!("no read returned a value, and {unknown} got no answer that could be used")
-    })
-}
-
-fn judgement(check: &str, run: &FinishedRun<'_>) -> Judgement {
+fn judgement(settings: &Settings, check: &str, run: &FinishedRun<'_>) -> Judgement {
     match (run.abort, check == PROGRAM_ERROR) {
         (Some(abort @ Abort::ProgramError(text)), true) => {
             let summary = abort.summary();
@@ -71,6 +50,9 @@ fn judgement(check: &str, run: &FinishedRun<'_>) -> Judgement {
         }
         (Some(_), _) => Judgement::NotJudged("the run was aborted".to_owned()),
         (None, true) => Judgement::Holds,
+        (None, false) if check == LIVENESS => {
+            finals::liveness(settings, run.question.history, run.scenario.replicas.len())
+        }
         (None, false) => {
             let entry = checkers::find(check).expect("it is in the catalog");
             entry.verdict(&run.question, Terms::default()).judgement
@@ -88,30 +70,4 @@ fn reads_unwritten_zero(history: &History) -> bool {
         && !history
             .operations()
             .any(|it| has_zero(it.function.argument().as_ref()))
-}
-
-#[cfg(test)]
-mod tests {
-    use seedbed_checkers::history::Function;
-    use seedbed_checkers::history::sketch::{Sketch, write};
-
-    use super::*;
-
-    #[test]
-    fn only_unanswered_reads_after_a_write_put_a_template_in_doubt() {
-        let time_out_reads = |sketch: &mut Sketch| {
-            for session in 0..5 {
-                let read = sketch.begin(session, Function::Read);
-                sketch.info(read);
-            }
-        };
-        let mut sketch = Sketch::new();
-        time_out_reads(&mut sketch);
-        for value in ["a", "b", "c", "d", "e"] {
-            sketch.does(0, write(value));
-        }
-        assert_eq!(unusable_reads(&sketch.history), None);
-        time_out_reads(&mut sketch);
-        assert!(unusable_reads(&sketch.history).is_some());
-    }
 }

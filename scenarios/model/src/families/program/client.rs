@@ -165,7 +165,7 @@ impl Client {
             }
         } else {
             reply::check_type(&reply, kind, line)?;
-            let result = reply::result(workload, &open.requests, &mut reply, line)?;
+            let result = reply::result(&config.settings, &open.requests, &mut reply, line)?;
             let repeated = result
                 .as_ref()
                 .and_then(|it| reply::repeated_element(workload, it));

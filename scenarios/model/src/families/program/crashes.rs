@@ -26,13 +26,25 @@ impl Crashes {
         rules.sync_nanos = disk.sync_latency.as_nanos();
         rules.policy = disk.crash;
         (rules.can_lose_power, rules.has_lost_power) = match self {
-            Self::Simple => return None,
+            Self::Unstated | Self::Simple => return None,
             Self::Kill => (false, false),
             Self::Power => (true, true),
             Self::Mixed => (true, random.below(2) == 0),
         };
         Some(rules)
     }
+}
+
+/// Returns whether a fault can restart a node with the files that it had.
+pub(super) fn is_crash(fault: &Fault) -> bool {
+    matches!(
+        fault,
+        Fault::Crash { .. }
+            | Fault::CrashAtDiskOperation { .. }
+            | Fault::CrashAfterSend { .. }
+            | Fault::CrashAfterNote { .. }
+            | Fault::SiteDown { .. }
+    )
 }
 
 /// A crash at a random time finds most nodes idle, so these wait for the next few actions.

@@ -19,13 +19,14 @@
 //! - **Requests are statements**, such as `write 0 7`. The history records them as reads, writes and
 //!   transactions wherever it can, so that the existing checkers apply.
 //! - **A recording fixes every input of its program.** Whatever changes an input therefore needs a
-//!   new `edition`. A check changes none, so all editions get the stricter ones.
+//!   new [edition](seedbed_programs::Record::edition), and a replay follows the edition of its record.
 //! - **A program error ends the run**, and violates `no-program-error`. Its message says what to fix.
 //!
 //! | file | job |
 //! |---|---|
 //! | `settings.rs`, `topology.rs` | the settings, and the neighbours for `broadcast` |
 //! | `request.rs`, `generator.rs`, `workload.rs` | the syntax of statements, their generation, and their form in histories |
+//! | `finals.rs` | the requests that end every run, and the check `liveness` |
 //! | `message.rs`, `reply.rs` | the validation of a program's lines, and of its replies to clients |
 //! | `node.rs` | the process, which is a `server.rs`, a `client.rs` or a `service.rs` |
 //! | `setup.rs`, `loops.rs`, `consumer.rs` | a server's start, its limits on messages, and a client's offsets in `kafka` |
@@ -41,6 +42,7 @@ mod client;
 mod consumer;
 mod contents;
 mod crashes;
+mod finals;
 mod generator;
 mod loops;
 mod message;
@@ -74,6 +76,7 @@ use crate::file::fields::Pass;
 use crate::file::model::Scenario;
 use settings::{SETTINGS, Workload};
 
+pub use finals::{FinalRequest, FinalRequests};
 pub use node::Node;
 pub use transcript::Transcript;
 
@@ -155,9 +158,8 @@ impl Family for Settings {
             ("key_count", has_logs || workload == Workload::LinKv),
             (
                 "writes_per_key_max",
-                has_logs || workload == Workload::LinKv && !self.is_first_edition(),
+                has_logs || workload == Workload::LinKv,
             ),
-            ("rest", self.rest().is_some()),
         ] {
             if !is_used {
                 unused.add(name, "it does not apply to this `workload`");
@@ -170,8 +172,9 @@ impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         declared::plain(pass, SETTINGS, self, &standard());
         self.server_fields(pass, members);
-        if self.is_first_edition() && self.crashes != settings::Crashes::Simple {
-            pass.fail("crashes", "needs the second edition", "`edition = 2`");
+        // Stored files have this field. Only a record decides the rules of its run.
+        if let Some(table) = pass.table() {
+            table.optional("edition");
         }
     }
 

@@ -236,8 +236,13 @@ impl Hosted for Node {
             unreachable!("this scenario has another protocol");
         };
         let period = |it: &TimedFault| it.at..it.until.unwrap_or(scenario.duration);
+        let mut settings = settings.clone();
+        let mut faults = scenario.faults.iter().flat_map(|timed| &timed.faults);
+        if faults.any(crashes::is_crash) {
+            settings.prepare_for_crashes();
+        }
         let config = Config {
-            settings: settings.clone(),
+            settings,
             addresses: Addresses::new(scenario),
             client_timeout: scenario.cluster.client_timeout,
             duration: scenario.duration,

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use super::contents::shortened;
 use super::message::{EXCERPT_CHARS_MAX, Envelope, error};
 use super::request::Request;
-use super::settings::Workload;
+use super::settings::{Settings, Workload};
 
 pub(super) const KEY_DOES_NOT_EXIST: i64 = 20;
 
@@ -110,16 +110,21 @@ pub(super) fn failure<R>(code: i64) -> Outcome<R> {
 
 /// Returns the result of a successful reply, if the request has one.
 pub(super) fn result(
-    workload: Workload,
+    settings: &Settings,
     requests: &[Request],
     reply: &mut Envelope,
     line: &str,
 ) -> Result<Option<Json>, String> {
+    let workload = settings.workload;
     let any: &dyn Fn(&Json) -> bool = &|_| true;
     let (field, shape, fits): (_, _, &dyn Fn(&Json) -> bool) = match (workload, requests[0].verb())
     {
         (_, "echo") => ("echo", "the text of the request", any),
         (_, "generate") => ("id", "any value except null", &|it| !it.is_null()),
+        // The workload's check finds a server's invalid value, and explains where it came from.
+        (_, "read") if settings.has_built_in_adapter() => {
+            ("value", "what the server returned", any)
+        }
         (Workload::Broadcast, "read") => ("messages", "a list of integers", &is_integers),
         (Workload::GSet, "read") => ("value", "a list of integers", &is_integers),
         (Workload::LinKv, "read") => ("value", "the integer that was written", &is_register),

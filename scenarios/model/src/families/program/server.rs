@@ -20,6 +20,7 @@ use super::contents::shortened;
 use super::loops::{Chain, Traffic};
 use super::message::{EXCERPT_CHARS_MAX, Envelope, Header, Message, Outbox, SETUP_CLIENT, error};
 use super::node::{Config, Cx, Note, Timer};
+use super::settings::Crashes;
 use super::setup::{self, Setup};
 use super::{Settings, reply, servers};
 use crate::cluster::Abort;
@@ -83,6 +84,11 @@ impl Server {
             has_warned: false,
             is_new,
         };
+        // Only a crash that is injected by hand meets a run that has not followed the files.
+        if server.position != Position::ROOT && config.settings.crashes == Crashes::Unstated {
+            let text = "restarts with its unsynced data, because the scenario has no crash of its own; set `crashes = \"power\"` to lose it";
+            cx.note(Note::Warning(text.to_owned()));
+        }
         server.queue_setup_request(config, cx);
         for (index, step) in config.settings.steps_on(config.addresses.name(cx.node())) {
             if step.at >= now(cx) {
@@ -443,8 +449,8 @@ fn start(config: &Config, servers: Option<Box<Servers>>, cx: &mut Cx<'_>) -> Eve
         Some(_) => (cx.node().0, config.addresses.server_count as u32),
         None => (0, 1),
     };
-    (boot.network, boot.servers) = ((config.settings.edition >= 3).then_some(network), servers);
-    boot.edition = Some(config.settings.edition as u8).filter(|edition| *edition >= 4);
+    (boot.network, boot.servers) = ((config.settings.edition() >= 3).then_some(network), servers);
+    boot.edition = Some(config.settings.edition()).filter(|edition| *edition == 4);
     Event::Boot(boot)
 }
 

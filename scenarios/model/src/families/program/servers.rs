@@ -86,9 +86,6 @@ impl Settings {
             /// Whether those servers are told that they run as the user `nobody`. This takes away no permission.
             unprivileged: form::flag().or(false) => self.is_unprivileged;
         });
-        if self.edition < 3 {
-            pass.fail("process", "needs the third edition", "`edition = 4`");
-        }
         if self.processes.is_empty() && pass.is_complete() {
             for field in ["adapter", "step", "unprivileged"] {
                 pass.fail(field, "has no server", "a [[cluster.process]]");
@@ -119,9 +116,13 @@ impl Settings {
 
     pub(in crate::families) fn copy_servers_from(&mut self, other: &Self) {
         self.processes.clone_from(&other.processes);
-        self.steps.clone_from(&other.steps);
         self.adapter.clone_from(&other.adapter);
         self.is_unprivileged = other.is_unprivileged;
+    }
+
+    /// Returns whether replies come from a built-in adapter, which passes on a server's values as they are.
+    pub(super) fn has_built_in_adapter(&self) -> bool {
+        self.adapter.kind != AdapterKind::Program
     }
 
     /// Returns whether the servers can take a `cas`.
@@ -171,7 +172,7 @@ fn process_fields(pass: &mut Pass<'_>, it: &mut Process, members: &Members<'_>) 
         /// The nodes that run it.
         on: node.array("nodes", 200).or(Vec::new()) => it.on, default: "all";
         /// The port at which it listens once it is ready, or a text that it then writes.
-        ready: sign(1..=u16::MAX).optional() => it.ready, default: "at once";
+        ready: sign(1..=u16::MAX, false).optional() => it.ready, default: "at once";
         /// Whether it only prepares files, and needs no other node. It then runs once for all seeds, and nodes with the same set-up get copies of one folder.
         setup: form::flag().or(false) => it.setup;
         /// Whether it only prepares a new node, in every run. It must exit with status 0 before the next process starts.
@@ -266,7 +267,7 @@ fn request_fields(pass: &mut Pass<'_>, it: &mut HttpRequest, verb: &str, fields:
             value.fail("is not a JSON pointer", "a path such as `/node/value`");
         }
     });
-    let status = || sign(100..=599).optional();
+    let status = || sign(100..=599, true).optional();
     fields!(pass, "http-request" {
         /// The method and the path, such as `GET /keys/{key}`.
         request: line => it.request, required: "a method and a path";
@@ -276,7 +277,7 @@ fn request_fields(pass: &mut Pass<'_>, it: &mut HttpRequest, verb: &str, fields:
         value: pointer.or(String::new()) => it.value, default: "the whole body", when: verb == "read";
         /// A status, or a text in the body, that a success has.
         success: status() => it.success, default: "any status from 200 to 299";
-        /// For `read` and `cas`: a status, or a text in the body, that means that the key does not exist.
+        /// For `read` and `cas`: a status, or a text in the body, that means that the key does not exist. `""` stands for a success with an empty body.
         absent: status() => it.absent, default: "none", when: verb != "write";
         /// For `cas`: a status, or a text in the body, that means that the key has another value.
         mismatch: status() => it.mismatch, default: "none", when: verb == "cas";
@@ -307,13 +308,16 @@ fn braced(names: &[&str]) -> String {
 }
 
 /// Returns the form of a number in `range`, or of a text.
-fn sign(range: std::ops::RangeInclusive<u16>) -> Form<'static, Sign> {
+fn sign(range: std::ops::RangeInclusive<u16>, may_be_empty: bool) -> Form<'static, Sign> {
     let shapes = [
         Shape::Integer((*range.start()).into(), (*range.end()).into()),
         Shape::Text,
     ];
     let read = move |value: &Value<'_>| {
         if value.is_text() {
+            if may_be_empty && value.text(1_000)?.is_empty() {
+                return Some(Sign::Text(String::new()));
+            }
             return Some(Sign::Text(value.sentence(1_000)?.to_owned()));
         }
         form::integer(range.clone()).read(value).map(Sign::Number)
@@ -396,7 +400,7 @@ pub(super) fn of_node(config: &Config, is_new: bool, cx: &Cx<'_>) -> Option<Box<
     setup.is_unprivileged = settings.is_unprivileged;
     servers.setup = Some(setup).filter(|setup| !setup.processes.is_empty());
     servers.adapter = (*settings.adapter).clone();
-    servers.adapter.confirms_role = settings.edition >= 4 && settings.adapter.master.is_some();
+    servers.adapter.confirms_role = settings.edition() >= 4 && settings.adapter.master.is_some();
     servers.is_unprivileged = settings.is_unprivileged;
     // The reason must be known before the run ends.
     let left = (config.duration.as_nanos() / 10 * 9).saturating_sub(cx.clock().as_nanos());

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use seedbed_checkers::checkers::isolation::IsolationLevel;
-use seedbed_programs::{Adapter, Record};
+use seedbed_programs::{Adapter, Record, Records};
 use seedbed_protocols::settings::{Form, Setting, settings};
 use seedbed_sim::Span;
 
@@ -17,8 +17,7 @@ pub struct Settings {
     pub(super) workload: Workload,
     pub(super) topology: Topology,
     pub(super) isolation: IsolationLevel,
-    pub(super) rest: Span,
-    pub(super) edition: u64,
+    pub(super) rest: Option<Span>,
     pub(super) crashes: Crashes,
     pub(super) key_count: u64,
     pub(super) transaction_length_max: u64,
@@ -37,12 +36,33 @@ impl Settings {
     /// The names of the services that a program can use.
     pub const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
-    /// The latest value of `edition`.
-    pub const EDITION: u64 = 4;
+    /// Returns the [edition](Record::edition) of the rules. Only a stored record has an earlier one.
+    pub(super) fn edition(&self) -> u8 {
+        (self.host.protocols.records()).map_or(Record::EDITION, Records::edition)
+    }
 
-    /// Returns whether the run must stay as it was in the first edition.
-    pub(super) const fn is_first_edition(&self) -> bool {
-        self.edition == 1
+    /// Returns whether the run replays a record of the first edition.
+    pub(super) fn is_first_edition(&self) -> bool {
+        self.edition() == 1
+    }
+
+    /// Returns whether the run ends with fresh requests, and a crash is a power cut by default.
+    pub(super) fn is_fifth_edition_or_later(&self) -> bool {
+        self.edition() >= 5
+    }
+
+    /// Returns what a crash does in a run that has crashes.
+    pub(super) fn crashes(&self) -> Crashes {
+        match self.crashes {
+            Crashes::Unstated if self.is_fifth_edition_or_later() => Crashes::Power,
+            Crashes::Unstated => Crashes::Simple,
+            stated => stated,
+        }
+    }
+
+    /// Makes a run ready for crashes, even if its scenario lists none.
+    pub(in crate::families) fn prepare_for_crashes(&mut self) {
+        self.crashes = self.crashes();
     }
 
     /// Returns the words that a setting accepts, such as the names of the workloads.
@@ -89,6 +109,9 @@ pub(super) enum Workload {
 /// The meaning of a crash for a node's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Crashes {
+    /// The file does not say. Following a program's files takes time and rules out some programs, so
+    /// only a run with crashes does that.
+    Unstated,
     Simple,
     Kill,
     Power,
@@ -119,6 +142,14 @@ impl Workload {
     pub(super) const fn has_transactions(self) -> bool {
         matches!(self, Self::ListAppend | Self::RwRegister)
     }
+
+    /// Returns whether its check needs the final contents of every node.
+    pub(super) const fn converges(self) -> bool {
+        matches!(
+            self,
+            Self::Broadcast | Self::GSet | Self::GCounter | Self::PnCounter | Self::Kafka
+        )
+    }
 }
 
 impl Default for Settings {
@@ -127,9 +158,8 @@ impl Default for Settings {
             workload: Workload::LinKv,
             topology: Topology::Grid,
             isolation: IsolationLevel::StrictSerializable,
-            rest: Span::from_secs(10),
-            edition: 1,
-            crashes: Crashes::Simple,
+            rest: None,
+            crashes: Crashes::Unstated,
             key_count: 4,
             transaction_length_max: 4,
             writes_per_key_max: 16,
@@ -146,7 +176,7 @@ impl Default for Settings {
 }
 
 /// The number of settings at the start of [`SETTINGS`] that define the test. Shrinking keeps them.
-pub(super) const DESIGN_COUNT: usize = 6;
+pub(super) const DESIGN_COUNT: usize = 5;
 
 pub(super) const SETTINGS: &[Setting<Settings>] = settings! {
     /// the requests that the program serves, and the guarantee that is checked
@@ -155,13 +185,12 @@ pub(super) const SETTINGS: &[Setting<Settings>] = settings! {
     topology: word(Topology::ALL);
     /// the level against which transactions are checked
     isolation: word(Vec::from_iter(IsolationLevel::ALL.iter().map(|it| (it.name(), *it))));
-    /// the time from the end of the faults until the final reads
-    rest: duration();
-    /// the version of the rules. Write 4 in new files: 1 to 3 keep the runs of older ones
-    edition: number(1..=Settings::EDITION);
-    /// what a crash does to a node, from edition 2 on. `simple`: kills it while it waits, and keeps its
-    /// files. `kill`: can also come before any file operation. `power`: also loses unsynced changes,
-    /// as the `crash` of its `disk` says. `mixed`: `kill` or `power`, at random
+    /// the time from the end of the faults until the final requests. Without it, that is 10 s for sets,
+    /// counters and `kafka`, and 1 s for other workloads
+    rest: optional_duration();
+    /// what a crash does to a node. Without it, a crash is `power`. `power`: can come before any file
+    /// operation, and loses unsynced changes, as the `crash` of its `disk` says. `kill`: keeps those
+    /// changes. `mixed`: `kill` or `power`, at random. `simple`: like `kill`, but only while the node waits
     crashes: word(CRASHES);
     /// how many keys a load uses at a time
     key_count: number(1..=10_000);

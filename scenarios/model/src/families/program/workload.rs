@@ -8,6 +8,7 @@ use seedbed_ordered::SortedMap;
 use seedbed_programs::Record;
 use seedbed_sim::{Fault, InFlight, NodeId, Span, Stream};
 
+use super::finals::{FinalRequests, LIVENESS};
 use super::node::Note;
 use super::request::{self, Request};
 use super::settings::{Crashes, Settings, Workload};
@@ -28,11 +29,11 @@ impl Harness for Settings {
     }
 
     fn expects_crashes(&self) -> bool {
-        self.edition >= 4 && self.has_servers() && !matches!(self.crashes, Crashes::Simple)
+        !matches!(self.crashes, Crashes::Unstated | Crashes::Simple)
     }
 
     fn can_lose_power(&self) -> bool {
-        matches!(self.crashes, Crashes::Power | Crashes::Mixed)
+        matches!(self.crashes(), Crashes::Power | Crashes::Mixed)
     }
 
     fn has_program(&self) -> bool {
@@ -54,7 +55,7 @@ impl Harness for Settings {
         {
             *in_flight = InFlight::Lost;
         }
-        if self.crashes != Crashes::Simple {
+        if self.crashes() != Crashes::Simple {
             crashes::aim(fault, replicas, random);
         }
     }
@@ -130,9 +131,13 @@ impl Harness for Settings {
     }
 
     fn rest(&self) -> Option<Span> {
-        use Workload::{Broadcast, GCounter, GSet, Kafka, PnCounter};
-        let has_finals = [Broadcast, GSet, GCounter, PnCounter, Kafka].contains(&self.workload);
-        has_finals.then_some(self.rest)
+        let converges = self.workload.converges();
+        let usual = Span::from_secs(if converges { 10 } else { 1 });
+        (converges || self.is_fifth_edition_or_later()).then(|| self.rest.unwrap_or(usual))
+    }
+
+    fn final_requests(&self, history: &History, replica_count: usize) -> Option<FinalRequests> {
+        (self.is_fifth_edition_or_later()).then(|| FinalRequests::new(self, history, replica_count))
     }
 
     fn final_statement(&self, history: &History) -> Option<String> {
@@ -178,6 +183,9 @@ impl Harness for Settings {
         // The first edition's histories do not have the codes of errors.
         if self.workload == Workload::LinKv && !self.is_first_edition() {
             names.push("true-errors");
+        }
+        if self.is_fifth_edition_or_later() {
+            names.push(LIVENESS);
         }
         names
     }

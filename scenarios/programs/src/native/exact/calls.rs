@@ -36,7 +36,7 @@ pub(super) const SIMULATED: &[i64] = &[
 /// The calls that can send a datagram from a socket that is not connected.
 pub(super) const SENDING: &[i64] = &[SYS_sendto, SYS_sendmsg, SYS_sendmmsg];
 
-/// The calls through which the real machine would show. They are trapped from the fourth edition on.
+/// The calls through which the real machine would show.
 #[rustfmt::skip]
 pub(super) const HIDING: &[i64] = &[
     SYS_uname, SYS_ioctl, SYS_getdents64, SYS_utimensat, SYS_readlink, SYS_readlinkat, SYS_shutdown,
@@ -68,8 +68,8 @@ const CHEAP_POLLS: u32 = 32;
 /// The number of yields that count as no polls, between two moments at which all threads wait. Locks
 /// spin for a while before they sleep.
 const CHEAP_YIELDS: u32 = 1024;
-/// The time for which a node may keep reading clocks before that counts as polling, from the fourth
-/// edition on. A handler may time each of its steps.
+/// The time for which a node may keep reading clocks before that counts as polling. A handler
+/// may time each of its steps.
 const CHEAP_READING_NANOS: u64 = 10_000_000;
 /// The results with which the kernel marks a call that a signal has interrupted.
 const RESTARTS: std::ops::RangeInclusive<i64> = -516..=-512;
@@ -145,12 +145,13 @@ impl Tracer {
             return reply;
         }
         self.fire_timers();
-        let is_write = self.edition >= 3 && writes(call);
-        if is_write && let Some(reply) = self.write_stream(call, 0) {
+        if writes(call)
+            && let Some(reply) = self.write_stream(call, 0)
+        {
             return reply.into();
         }
         let reply = match call.number {
-            number if self.edition >= 3 && SOCKET_CALLS.contains(&number) => {
+            number if SOCKET_CALLS.contains(&number) => {
                 self.clock.now += TICK;
                 self.socket_call(call)
             }
@@ -158,17 +159,9 @@ impl Tracer {
             number if self.has_servers && MACHINE_CALLS.contains(&number) => {
                 self.machine_call(call)
             }
-            number if self.traps.hides_files() && PATH_CALLS.iter().any(|it| it.0 == number) => {
-                self.machine_call(call)
-            }
+            number if PATH_CALLS.iter().any(|it| it.0 == number) => self.machine_call(call),
             number if AIO_CALLS.contains(&number) => self.aio_call(call),
             SYS_sendto | SYS_sendmsg => Ok(Reply::Allow),
-            SYS_socket => {
-                if matches!(call.arguments[0] as i32, AF_INET | AF_INET6) {
-                    self.socket_refused_in = Some(self.round);
-                }
-                Err(Errno::EACCES)
-            }
             SYS_timer_create | SYS_timer_delete => self.timer_call(call).map(Reply::Return),
             number if matches!(number, SYS_open | SYS_openat) || CHANGING.contains(&number) => {
                 self.begin_file_call(call)
@@ -185,7 +178,6 @@ impl Tracer {
     /// Answers a call that is [quiet](super::traps::Treatment::Quiet).
     pub(super) fn answer_quietly(&mut self, call: &Call) -> Reply {
         if writes(call)
-            && self.traps.hides_files()
             && let Some(reply) = self.write_stream(call, 0)
         {
             return reply.into();
@@ -241,8 +233,7 @@ impl Tracer {
     pub(super) fn refuse_unlisted(&mut self, call: &Call) -> Reply {
         let name = call_name(call.number);
         self.remarks.push(Remark::Unsimulated(format!(
-            "makes the system call `{name}`, which is not simulated. Avoid that call, or let it reach \
-             the real machine with edition 3."
+            "makes the system call `{name}`, which is not simulated. Avoid that call."
         )));
         Err(Errno::ENOSYS).into()
     }
@@ -304,11 +295,7 @@ impl Tracer {
     pub(super) fn charge_poll(&mut self) {
         self.poll_count = self.poll_count.saturating_add(1);
         // While a runtime starts, its threads poll because they wait for each other and not for time.
-        let doublings_max = if self.has_written || self.edition == 1 {
-            10
-        } else {
-            5
-        };
+        let doublings_max = if self.has_written { 10 } else { 5 };
         let cost = TICK << (self.poll_count.saturating_sub(CHEAP_POLLS) / 4).min(doublings_max);
         self.clock.now += cost;
         if let Some((_, slowed)) = &mut self.slowed {
@@ -318,7 +305,7 @@ impl Tracer {
 
     pub(super) fn charge_yield(&mut self) {
         self.yield_count = self.yield_count.saturating_add(1);
-        if self.edition < 3 || self.yield_count > CHEAP_YIELDS {
+        if self.yield_count > CHEAP_YIELDS {
             self.charge_poll();
         }
     }
@@ -350,7 +337,7 @@ impl Tracer {
 
     fn read_clock(&mut self, call: &Call) -> Result<i64, Errno> {
         let since = *self.reading_since.get_or_insert(self.clock.now);
-        if self.edition < 4 || self.clock.now - since >= CHEAP_READING_NANOS {
+        if self.clock.now - since >= CHEAP_READING_NANOS {
             self.charge_poll();
         }
         let [first, second, ..] = call.arguments;
@@ -405,9 +392,9 @@ impl Tracer {
     /// Replaces the aliases among the call's arguments with real IDs, and lets it run.
     fn send_signal(&mut self, call: &mut Call) -> Result<Reply, Errno> {
         match call.arguments[0] as i32 {
-            -1 if self.edition >= 4 => return self.unsimulated("a signal to all processes"),
+            -1 => return self.unsimulated("a signal to all processes"),
             // An ID from an earlier life may name any process of the real machine.
-            id if self.edition >= 4 && id != 0 && !self.is_own(id) => return Err(Errno::ESRCH),
+            id if id != 0 && !self.is_own(id) => return Err(Errno::ESRCH),
             _ => {}
         }
         let real = |id| self.real_id(id);

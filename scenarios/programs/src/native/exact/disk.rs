@@ -18,7 +18,6 @@ use super::file_status::{FileTime, first_change};
 use super::folder::Folder;
 use super::inodes::Inodes;
 use super::tracer::{Tracer, UPTIME};
-use super::traps::Traps;
 use super::waits::{Condition, park};
 use crate::{DiskRules, Event, FileOperation, FileVerb, Input, Remark};
 
@@ -47,26 +46,24 @@ impl Disk {
         // A missing sync does no harm by itself, and a power cut reports what it loses.
         let changes = waiting.filter(|it| it.verb != FileVerb::Sync);
         let mut remarks = Vec::from_iter(changes.map(Remark::Interrupted));
-        let inodes = (Traps::of(&input.event).edition >= 4).then(|| self.inodes.by_path(root));
+        let before = self.inodes.by_path(root);
         remarks.extend(
             self.restore(root, input)
                 .unwrap_or_else(|it| vec![failure(&it)]),
         );
-        if let Some(before) = inodes {
-            self.inodes.adopt(root, &before);
-        }
+        self.inodes.adopt(root, &before);
         remarks
     }
 
     fn restore(&mut self, root: &Path, input: &Input) -> io::Result<Vec<Remark>> {
-        let Event::Boot(boot) = &input.event else {
-            return Ok(Vec::new());
-        };
         // Later, the path could be a link that the node has made.
         if self.root.as_os_str().is_empty() {
             self.root = root.canonicalize()?;
             self.created_at = first_change(root);
         }
+        let Event::Boot(boot) = &input.event else {
+            return Ok(Vec::new());
+        };
         self.rules = boot.disk;
         match (&mut self.folder, boot.disk) {
             (None, Some(rules)) if rules.can_lose_power => {
@@ -132,8 +129,7 @@ impl Tracer {
             return Err(Errno::EOPNOTSUPP);
         }
         // A later run would find what this one writes to an existing file.
-        if self.edition >= 3
-            && flags & O_ACCMODE != O_RDONLY
+        if flags & O_ACCMODE != O_RDONLY
             && let Some(file) = call.existing_file(self.process(call)?)
             && !self.disk.contains(&file.handle)
             && !self.shared_memory.contains(&file.handle)
@@ -165,7 +161,7 @@ impl Tracer {
 
     /// Performs an operation outside a crash test.
     fn change_at_once(&mut self, call: &Call, target: &Target) -> Result<Reply, Errno> {
-        if !target.verb.changes_names() || self.edition < 4 {
+        if !target.verb.changes_names() {
             self.note_change(target);
             return Ok(Reply::Allow);
         }
@@ -177,7 +173,7 @@ impl Tracer {
     }
 
     fn note_change(&mut self, target: &Target) {
-        if self.edition >= 4 && target.verb != FileVerb::Sync {
+        if target.verb != FileVerb::Sync {
             let now = self.wall_time();
             self.disk.inodes.note(target, now);
         }

@@ -14,13 +14,12 @@ use super::process::Process;
 use crate::FileVerb;
 
 /// The calls that open a file, each with the index of its flags.
-pub(super) const OPENING: [(i64, u32); 2] = [(SYS_open, 1), (SYS_openat, 2)];
+const OPENING: [(i64, u32); 2] = [(SYS_open, 1), (SYS_openat, 2)];
 
 /// The flags with which opening a file changes something.
-pub(super) const CHANGING_FLAGS: i32 = O_CREAT | O_TRUNC | (O_TMPFILE & !O_DIRECTORY);
+const CHANGING_FLAGS: i32 = O_CREAT | O_TRUNC | (O_TMPFILE & !O_DIRECTORY);
 
-/// The other calls that change or sync files. Before the fourth edition, they are trapped only in a
-/// crash test.
+/// The other calls that change or sync files.
 #[rustfmt::skip]
 pub(super) const CHANGING: &[i64] = &[
     SYS_write, SYS_writev, SYS_pwrite64, SYS_pwritev, SYS_pwritev2, SYS_sendfile, SYS_splice,

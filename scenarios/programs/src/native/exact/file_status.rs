@@ -1,7 +1,7 @@
 //! Hides the real times, numbers and owners of the files that a run makes or changes.
 //!
-//! A server may send such a time to its peers, as PostgreSQL does in a backup. From the fourth edition on,
-//! the node's own files have [simulated inodes](super::inodes). Other new files get the time at which a
+//! A server may send such a time to its peers, as PostgreSQL does in a backup. The
+//! node's own files have [simulated inodes](super::inodes). Other new files get the time at which a
 //! run begins. Older files keep theirs, because interpreters compare them with caches.
 
 #![allow(non_upper_case_globals, reason = "the names of libc's constants")]

@@ -1,6 +1,6 @@
 //! Futexes, which never reach the kernel. See futex(2).
 //!
-//! After the first edition, the usual call that wakes a thread is not trapped, and does nothing. A
+//! The usual call that wakes a thread is not trapped, and does nothing. A
 //! waiter wakes when its word has changed instead. A program cannot tell that from a real thread
 //! that was delayed just before its call.
 
@@ -23,7 +23,7 @@ pub(super) struct Futex {
 
 impl Tracer {
     pub(super) fn futex(&mut self, call: &Call) -> Result<Reply, Errno> {
-        let [address, operation, value, fourth, target, last] = call.arguments;
+        let [address, operation, value, fourth, _, last] = call.arguments;
         let (operation, value) = (operation as i32, value as u32);
         let command = operation & !(FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME);
         let has_bitset = matches!(command, FUTEX_WAIT_BITSET | FUTEX_WAKE_BITSET);
@@ -64,14 +64,11 @@ impl Tracer {
             }
         }
         // A waiter that was moved would expect the wrong value. Waking it is allowed too.
-        let (mut count, may_move) = (0, self.edition == 1);
+        let mut count = 0;
         while count < value.saturating_add(moved_max)
             && let Some(condition) = self.longest_waiter(call.process, address, bitset, is_shared)
         {
-            match condition {
-                Condition::Futex(futex) if count >= value && may_move => futex.address = target,
-                _ => *condition = Condition::Woken,
-            }
+            *condition = Condition::Woken;
             count += 1;
         }
         Ok(Reply::Return(count.into()))
@@ -108,9 +105,7 @@ impl Tracer {
     /// usually do. Reading them together with the clock saves system calls.
     pub(super) fn needed_words(&mut self, pid: Pid, registers: &user_regs_struct) -> Vec<u64> {
         let number = registers.orig_rax.cast_signed();
-        if self.edition == 1
-            || ![SYS_futex, SYS_read, SYS_epoll_pwait, SYS_nanosleep].contains(&number)
-        {
+        if ![SYS_futex, SYS_read, SYS_epoll_pwait, SYS_nanosleep].contains(&number) {
             return Vec::new();
         }
         let threads = self.threads.iter_mut().filter(|it| it.process == pid);
@@ -126,7 +121,7 @@ impl Tracer {
     /// Wakes the threads of a process whose futex words have changed.
     pub(super) fn wake_changed(&mut self, pid: Pid) {
         let known = std::mem::take(&mut self.words);
-        let Some(process) = self.processes.get(&pid).filter(|_| self.edition > 1) else {
+        let Some(process) = self.processes.get(&pid) else {
             return;
         };
         let threads = self.threads.iter_mut().filter(|it| it.process == pid);

@@ -1,4 +1,4 @@
-//! The system calls that reach the kernel untouched in the fourth edition, and those that it lacks.
+//! The system calls that reach the kernel untouched, and those that the simulated kernel lacks.
 //!
 //! A call that is neither here nor simulated makes the run undecided.
 

@@ -1,4 +1,4 @@
-//! Hides the real host from the fourth edition on: its name, its kernel and its devices.
+//! Hides the real host: its name, its kernel and its devices.
 
 #![allow(non_upper_case_globals, reason = "the names of libc's constants")]
 
@@ -28,7 +28,7 @@ impl Tracer {
 
     /// Returns the text that stands for a file, if that names the host.
     pub(super) fn host_file(&self, path: &Path) -> Option<String> {
-        let sockets = self.sockets.as_ref().filter(|_| self.edition >= 4)?;
+        let sockets = &self.sockets;
         let (name, address) = (&self.name, sockets.address());
         match path.to_str()? {
             "/etc/hostname" => Some(format!("{name}\n")),

@@ -31,10 +31,7 @@ impl Tracer {
     /// Returns the real ID for an alias, or for the negated alias of a group's leader. Any other
     /// number stays as it is.
     pub(super) fn real_id(&self, id: u64) -> u64 {
-        let alias = match self.edition {
-            ..3 => id as i32,
-            _ => (id as i32).wrapping_abs(),
-        };
+        let alias = (id as i32).wrapping_abs();
         let threads = self.threads.iter().map(|it| (it.id, it.alias));
         let children = self.child_aliases.iter().map(|(id, alias)| (*id, *alias));
         let real = threads.chain(children).find(|it| it.1 == alias);
@@ -55,7 +52,7 @@ impl Tracer {
     }
 
     pub(super) fn parent_alias(&mut self, call: &Call) -> i64 {
-        let mut processes = self.processes.iter().filter(|_| self.edition >= 3);
+        let mut processes = self.processes.iter();
         let parent = processes.find(|it| it.1.children.contains(&call.process));
         (parent.map(|it| *it.0)).map_or(ALIAS_MIN.into(), |it| self.alias(it))
     }
@@ -90,7 +87,7 @@ impl Tracer {
             SYS_pidfd_open => return Ok(result),
             // The first group and the first session seem to be those of the node's first process.
             SYS_getpgrp | SYS_getpgid | SYS_getsid
-                if self.edition >= 4 && result > 0 && self.child_alias(result) == result =>
+                if result > 0 && self.child_alias(result) == result =>
             {
                 return Ok(self.alias(self.root));
             }
@@ -103,7 +100,7 @@ impl Tracer {
     /// path ends with one. Servers then take both links for folders, and never see the real path.
     pub(super) fn through_link(&self, call: &Call) -> Option<(usize, PathBuf)> {
         let (start, index) = match call.number {
-            _ if self.edition < 4 || !self.has_servers => return None,
+            _ if !self.has_servers => return None,
             SYS_open | SYS_lstat | SYS_readlink => (AT_FDCWD, 0),
             SYS_openat | SYS_newfstatat | SYS_statx | SYS_readlinkat => {
                 (call.arguments[0] as i32, 1)

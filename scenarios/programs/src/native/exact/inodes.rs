@@ -1,4 +1,4 @@
-//! The numbers and times that a node's own files seem to have, from the fourth edition on.
+//! The numbers and times that a node's own files seem to have.
 //!
 //! The real ones differ between runs. Files get their numbers in the order of their creation, and the
 //! node's calendar time whenever a system call changes them.

@@ -80,9 +80,7 @@ impl Tracer {
     /// Answers one of [`MACHINE_CALLS`], or another call that describes, names or changes a file.
     pub(super) fn machine_call(&mut self, call: &Call) -> Result<Reply, Errno> {
         // A program that uses files is at work, as when a runtime loads its code, and is not only waiting.
-        if self.edition >= 4 {
-            (self.poll_count, self.reading_since) = (0, None);
-        }
+        (self.poll_count, self.reading_since) = (0, None);
         let mut paths = self.memory_paths(call)?;
         paths.extend(self.through_link(call));
         match call.number {
@@ -94,9 +92,7 @@ impl Tracer {
                 self.unsimulated("`/dev/shm` through a link or a relative path")
             }
             SYS_open | SYS_openat => self.open(call),
-            number if (self.traps.has_files || self.edition >= 4) && CHANGING.contains(&number) => {
-                self.begin_file_call(call)
-            }
+            number if CHANGING.contains(&number) => self.begin_file_call(call),
             _ => Ok(Reply::Allow),
         }
     }
@@ -131,7 +127,7 @@ impl Tracer {
         }
         // A server may walk to its folder one name at a time. Such a descriptor cannot list processes.
         let flags = call.open_flags(self.process(call)?).unwrap_or(0);
-        if self.edition >= 4 && flags & O_PATH != 0 && path == Path::new("/proc") {
+        if flags & O_PATH != 0 && path == Path::new("/proc") {
             return Ok(Reply::Allow);
         }
         match path.strip_prefix("/proc/self") {

@@ -177,7 +177,6 @@ impl Process {
         pid: Pid,
         registers: &mut user_regs_struct,
         random: [u64; 2],
-        edition: u8,
     ) -> Option<()> {
         self.has_new_image = true;
         self.clock_address = None;
@@ -212,7 +211,7 @@ impl Process {
         registers.rsp -= size_of::<Clock>() as u64;
         let clock_address = registers.rsp + 8 * stack.len() as u64;
         if let Some(index) = vdso_index {
-            match self.write(stack[index + 1], &vdso::image(clock_address, edition)) {
+            match self.write(stack[index + 1], &vdso::image(clock_address)) {
                 Ok(()) => self.clock_address = Some(clock_address),
                 // Without a vDSO, each reading of the clock is a trap.
                 Err(_) => stack[index] = libc::AT_IGNORE,

@@ -85,7 +85,7 @@ impl Tracer {
             let maps = fs::read(format!("/proc/{}/maps", call.process)).unwrap_or_default();
             memchr::memmem::find(&maps, b"/libjvm.so").is_some()
         };
-        if self.edition < 3 || signal != JAVA_INTERRUPT || !is_java() {
+        if signal != JAVA_INTERRUPT || !is_java() {
             return false;
         }
         let target = self.thread(Pid::from_raw(self.real_id(target) as i32));

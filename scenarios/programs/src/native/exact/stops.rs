@@ -176,7 +176,7 @@ impl Tracer {
         self.release_vfork_parent(id);
         let random = [self.random.next_u64(), self.random.next_u64()];
         let process = self.processes.get_mut(&id);
-        match process.and_then(|it| it.prepare_image(id, &mut registers, random, self.edition)) {
+        match process.and_then(|it| it.prepare_image(id, &mut registers, random)) {
             Some(()) => drop(ptrace::setregs(id, registers)),
             None => self.report_call("execve"),
         }
@@ -190,7 +190,7 @@ impl Tracer {
         let is_thread = event == libc::PTRACE_EVENT_CLONE;
         // The kernel may give the ID of a process that has ended to another, or to a thread.
         self.child_aliases.remove(&child);
-        if !is_thread && self.edition >= 3 {
+        if !is_thread {
             self.child_aliases.insert(child, self.next_alias);
         }
         self.add_thread(child, if is_thread { parent } else { child }, State::Loose);

@@ -50,7 +50,7 @@ impl Tracer {
         let mut deadline = None;
         if let Some(inode) = socket {
             self.check_transfer(call, inode, is_nonblocking)?;
-            let sockets = self.sockets.as_mut().expect("this call is trapped");
+            let sockets = &mut self.sockets;
             if let Some(error) =
                 (sockets.socket(inode)).and_then(|it| it.error.take_if(|_| done == 0))
             {
@@ -77,7 +77,7 @@ impl Tracer {
         inode: u64,
         call: &Call,
     ) -> Option<Result<Reply, Errno>> {
-        let sockets = self.sockets.as_mut().filter(|_| kind == FileType::Socket)?;
+        let sockets = (kind == FileType::Socket).then_some(&mut self.sockets)?;
         sockets.netlink_call(inode, self.processes.get(&call.process)?, call)
     }
 

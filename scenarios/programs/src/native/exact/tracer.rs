@@ -26,7 +26,7 @@ use super::traps::{Traps, Treatment};
 use super::waits::{Wait, Wakeup};
 use super::watchdog::{Busy, Watched};
 use crate::native::describe_exit;
-use crate::{Event, Input, Output, Problem, Remark};
+use crate::{Event, Input, Network, Output, Problem, Remark};
 
 /// The virtual time after which a step ends although threads are ready, so that input can arrive.
 const STEP: Span = Span::from_millis(1);
@@ -80,10 +80,8 @@ pub(super) struct Tracer {
     pub(super) exit: Option<ExitStatus>,
     pub(super) traps: Traps,
     treatments: Vec<Treatment>,
-    pub(super) edition: u8,
     pub(super) has_servers: bool,
-    /// The sockets, from the third edition on.
-    pub(super) sockets: Option<Sockets>,
+    pub(super) sockets: Sockets,
     /// The inode of the pipe to standard input, and the number of writes to it.
     pub(super) input_inode: u64,
     pub(super) input_count: u64,
@@ -98,8 +96,8 @@ pub(super) struct Tracer {
     pub(super) running_steps: usize,
     /// The number of times that threads were run until all waited. A step has one such round.
     pub(super) round: u64,
-    /// The last round in which it was refused a network socket, since its last line of output.
-    pub(super) socket_refused_in: Option<u64>,
+    /// Whether it was refused a kind of socket since its last line of output.
+    pub(super) was_refused_a_socket: bool,
     pub(super) remarks: Vec<Remark>,
     /// The distinct problems so far. Each step reports at most one.
     problems: Vec<Problem>,
@@ -173,7 +171,7 @@ impl Tracer {
             poll_count: 0,
             yield_count: 0,
             reading_since: None,
-            slowed: (traps.edition >= 3).then_some((UPTIME + at, 0)),
+            slowed: Some((UPTIME + at, 0)),
             spun: Span::ZERO,
             busy: None,
             may_have_signals: false,
@@ -183,10 +181,12 @@ impl Tracer {
             exit: None,
             traps,
             treatments: traps.treatments(),
-            edition: traps.edition,
             has_servers: traps.has_servers,
-            sockets: network
-                .map(|it| Sockets::new(it, traps.edition, scratch, &mut stream("network"))),
+            sockets: Sockets::new(
+                network.unwrap_or(Network::ALONE),
+                scratch,
+                &mut stream("network"),
+            ),
             input_inode,
             input_count: 0,
             timers: Timers::default(),
@@ -196,7 +196,7 @@ impl Tracer {
             failed_commands: Vec::new(),
             running_steps: 0,
             round: 0,
-            socket_refused_in: None,
+            was_refused_a_socket: false,
             remarks: Vec::new(),
             problems: Vec::new(),
             reported_count: 0,
@@ -236,7 +236,7 @@ impl Tracer {
             self.run_until(self.clock.now + STEP.as_nanos())
         };
         // A runtime may compute for a long time before its first message.
-        let is_busy = wake_at == Some(self.clock.now) && self.has_written && self.edition > 1;
+        let is_busy = wake_at == Some(self.clock.now) && self.has_written;
         if is_busy {
             let busy = self.busy.get_or_insert_with(|| Busy::new(at));
             if busy.add_step(at..self.clock.now, self.processes.keys()) {
@@ -254,10 +254,9 @@ impl Tracer {
         } else if let Some(status) = self.exit {
             let (how, log) = (describe_exit(status), streams.finish());
             if self.has_exited_for_a_socket(&log) {
-                self.remarks.push(Remark::Unsimulated(match self.edition {
-                    ..3 => format!("{how} after it asked for a network socket, which is not simulated. Run it with --tier recorded."),
-                    _ => format!("{how} after it asked for a kind of socket that is not simulated, such as one for IPv6."),
-                }));
+                self.remarks.push(Remark::Unsimulated(format!(
+"{how} after it asked for a kind of socket that is not simulated, such as one for IPv6."
+)));
             }
             self.report(if self.has_launched {
                 Problem::Exited { how, log }
@@ -275,7 +274,7 @@ impl Tracer {
             if let Some(thread) = sleeper.and_then(|it| self.thread(it)) {
                 thread.naps.prove_useful();
             }
-            (self.spun, self.socket_refused_in) = (Span::ZERO, None);
+            (self.spun, self.was_refused_a_socket) = (Span::ZERO, false);
             // The first line of real servers is their supervisor's `init_ok`, which promises nothing.
             let is_promise = mem::replace(&mut self.has_written, true) || !self.has_servers;
             if let Some(folder) = self.disk.folder.as_mut().filter(|_| is_promise) {
@@ -285,21 +284,16 @@ impl Tracer {
         output
     }
 
-    /// Some runtimes only probe for a network. A refusal therefore explains an exit only if that
-    /// follows at once, or if the log names the error.
+    /// Some runtimes only probe for a network, so a refusal explains an exit only if the log names the error.
     fn has_exited_for_a_socket(&self, log: &[String]) -> bool {
         let log = log.concat().to_lowercase();
-        let has = |words: &[&str]| words.iter().any(|it| log.contains(it));
-        self.socket_refused_in
-            .is_some_and(|round| match self.edition {
-                ..3 => round == self.round || has(&["denied", "eacces", "socket"]),
-                _ => has(&["family not supported", "eafnosupport"]),
-            })
+        self.was_refused_a_socket
+            && (log.contains("family not supported") || log.contains("eafnosupport"))
     }
 
     fn deliver(&mut self, input: &Input) {
-        if let (Event::Segment(segment), Some(sockets)) = (&input.event, &mut self.sockets) {
-            sockets.receive(segment, self.clock.now);
+        if let Event::Segment(segment) = &input.event {
+            self.sockets.receive(segment, self.clock.now);
             self.poll_count = 0;
         }
         if let Event::Step(index) = input.event {
@@ -357,7 +351,7 @@ impl Tracer {
                     .iter()
                     .filter_map(Thread::deadline)
                     .chain(self.timers.next_due())
-                    .chain(self.sockets.as_ref().and_then(Sockets::next_due))
+                    .chain(self.sockets.next_due())
                     .min();
             }
             self.input_count += 1;
@@ -370,7 +364,7 @@ impl Tracer {
     /// Lets connections make progress, and returns whether a socket may have become ready.
     fn pump(&mut self) -> bool {
         let out = &mut |segment| self.remarks.push(Remark::Sent(segment));
-        (self.sockets.as_mut()).is_some_and(|it| it.pump(self.clock.now, out))
+        self.sockets.pump(self.clock.now, out)
     }
 
     fn pick(&mut self) -> Option<(usize, Wakeup)> {

@@ -1,14 +1,13 @@
 //! The choice of system calls that stop a thread, and the seccomp filter that makes them do so.
 //!
-//! Up to the third edition, a call that is not trapped reaches the kernel. From the fourth on, only
-//! the [harmless](super::harmless) ones do.
+//! Only the [harmless](super::harmless) calls reach the kernel without a trap.
 
 use nix::libc;
 use seccompiler::sock_filter;
 
 use super::aio::AIO_CALLS;
 use super::calls::{HIDING, REFUSED, SENDING, SIMULATED, UNSIMULATED};
-use super::file_calls::{CHANGING, CHANGING_FLAGS, OPENING};
+use super::file_calls::CHANGING;
 use super::file_status::DESCRIBING;
 use super::harmless::{ABSENT, ATTRIBUTE_CALLS, HARMLESS, LAST_CALL};
 use super::identity::{NAMING, USER_CALLS};
@@ -31,7 +30,6 @@ const ARGUMENTS_OFFSET: u32 = 16;
 /// The rules of one node. The launcher receives them as the byte that lets it continue.
 #[derive(Clone, Copy)]
 pub(super) struct Traps {
-    pub(super) edition: u8,
     /// Whether each change to a file waits for the next step.
     pub(super) has_files: bool,
     /// Whether the node runs real servers.
@@ -45,8 +43,7 @@ pub(super) struct Traps {
 pub(super) enum Treatment {
     /// The call may take time, and another thread may run first.
     Scheduled,
-    /// The call takes no time, and no other thread runs unless it waits. Trapping a further call in this
-    /// way leaves the runs of an edition the same.
+    /// The call takes no time, and no other thread runs unless it waits.
     Quiet,
     /// The call is neither simulated nor harmless.
     Unlisted,
@@ -55,31 +52,20 @@ pub(super) enum Treatment {
 impl Traps {
     pub(super) fn of(event: &Event) -> Self {
         let Event::Boot(boot) = event else {
-            return Self::from_byte(1);
+            return Self::from_byte(0);
         };
         Self {
-            edition: boot.network.map_or(2, |_| boot.edition.unwrap_or(3)),
             has_files: boot.disk.is_some(),
             has_servers: boot.network.is_some() && boot.servers.is_some(),
             is_unprivileged: (boot.servers.as_ref()).is_some_and(|servers| servers.is_unprivileged),
         }
     }
 
-    /// Returns whether the node has its own shared memory, and does not see the real times of its files.
-    pub(super) fn hides_files(self) -> bool {
-        self.has_servers || self.edition >= 4
-    }
-
     /// Returns the treatment of each call by its number. Later numbers are unlisted.
     pub(super) fn treatments(self) -> Vec<Treatment> {
         let (scheduled, quiet) = (self.scheduled(), self.quiet());
         let last = scheduled.iter().chain(&quiet).copied().fold(0, i64::max);
-        // Earlier editions trap a further call only for some of its flags.
-        let others = match self.edition {
-            ..4 => Treatment::Scheduled,
-            _ => Treatment::Unlisted,
-        };
-        let mut treatments = vec![others; last as usize + 1];
+        let mut treatments = vec![Treatment::Unlisted; last as usize + 1];
         for (calls, treatment) in [(quiet, Treatment::Quiet), (scheduled, Treatment::Scheduled)] {
             for call in calls {
                 treatments[call as usize] = treatment;
@@ -89,43 +75,53 @@ impl Traps {
     }
 
     fn scheduled(self) -> Vec<i64> {
-        wanted(&[
-            (true, SIMULATED),
-            (true, TIMER_CALLS),
-            (true, UNSIMULATED),
-            (self.has_files, CHANGING),
-            (self.edition >= 3, SOCKET_CALLS),
-            (self.edition >= 3, NAMING),
-            (self.hides_files(), AIO_CALLS),
-            (self.hides_files(), WRITING),
-            (self.has_servers, MACHINE_CALLS),
-        ])
+        let mut calls = [
+            SIMULATED,
+            TIMER_CALLS,
+            UNSIMULATED,
+            SOCKET_CALLS,
+            NAMING,
+            AIO_CALLS,
+            WRITING,
+        ]
+        .concat();
+        if self.has_files {
+            calls.extend(CHANGING);
+        }
+        if self.has_servers {
+            calls.extend(MACHINE_CALLS);
+        }
+        calls
     }
 
     fn quiet(self) -> Vec<i64> {
-        wanted(&[
-            (self.edition >= 3, SENDING),
-            (self.edition >= 3, SIGNAL_FILE_CALLS),
-            (self.edition >= 4, HIDING),
-            (self.edition >= 4, CHANGING),
-            (self.hides_files(), SEGMENT_CALLS),
-            (self.hides_files(), DESCRIBING),
-            (self.hides_files(), &PATH_CALLS.map(|(call, _)| call)),
-            (self.has_servers, &[libc::SYS_sendfile]),
-            (self.is_unprivileged, USER_CALLS),
-        ])
+        let mut calls = [
+            SENDING,
+            SIGNAL_FILE_CALLS,
+            HIDING,
+            CHANGING,
+            SEGMENT_CALLS,
+            DESCRIBING,
+        ]
+        .concat();
+        calls.extend(PATH_CALLS.map(|(call, _)| call));
+        if self.has_servers {
+            calls.push(libc::SYS_sendfile);
+        }
+        if self.is_unprivileged {
+            calls.extend(USER_CALLS);
+        }
+        calls
     }
 
     pub(super) fn to_byte(self) -> u8 {
-        self.edition
-            | u8::from(self.is_unprivileged) << 5
+        u8::from(self.is_unprivileged) << 5
             | u8::from(self.has_files) << 6
             | u8::from(self.has_servers) << 7
     }
 
     pub(super) fn from_byte(byte: u8) -> Self {
         Self {
-            edition: byte & 0x1F,
             is_unprivileged: byte & 1 << 5 != 0,
             has_files: byte & 1 << 6 != 0,
             has_servers: byte & 1 << 7 != 0,
@@ -134,7 +130,7 @@ impl Traps {
 
     /// Returns the seccomp filter, in which the first rule for a call applies.
     pub(super) fn filter(self) -> Vec<sock_filter> {
-        use libc::{BPF_JEQ, BPF_JGT, BPF_JSET, SECCOMP_RET_ALLOW, SECCOMP_RET_TRACE};
+        use libc::{BPF_JEQ, BPF_JGT, SECCOMP_RET_ALLOW, SECCOMP_RET_TRACE};
         let mut filter = Filter(vec![
             load(ARCHITECTURE_OFFSET),
             jump(BPF_JEQ, ARCHITECTURE, 1, 0),
@@ -142,63 +138,45 @@ impl Traps {
             load(NUMBER_OFFSET),
         ]);
         // Some calls need no tracer, depending on an argument.
-        if self.edition >= 2 {
-            let wake = libc::FUTEX_WAKE | libc::FUTEX_PRIVATE_FLAG;
-            let actions = [error(0), SECCOMP_RET_TRACE];
-            filter.by_argument(libc::SYS_futex, 1, BPF_JEQ, wake, actions);
-        }
+        let wake = libc::FUTEX_WAKE | libc::FUTEX_PRIVATE_FLAG;
+        filter.by_argument(
+            libc::SYS_futex,
+            1,
+            BPF_JEQ,
+            wake,
+            [error(0), SECCOMP_RET_TRACE],
+        );
         if self.has_servers {
             // Event loops often look for events without waiting, which the kernel can answer by itself.
             let actions = [SECCOMP_RET_ALLOW, SECCOMP_RET_TRACE];
             filter.by_argument(libc::SYS_epoll_pwait, 3, BPF_JEQ, 0, actions);
         }
-        let trap_if = [SECCOMP_RET_TRACE, SECCOMP_RET_ALLOW];
-        if self.edition >= 2 && !self.hides_files() {
-            let access = if self.edition == 2 {
-                0
-            } else {
-                libc::O_ACCMODE
-            };
-            for (call, index) in OPENING {
-                filter.by_argument(call, index, BPF_JSET, CHANGING_FLAGS | access, trap_if);
-            }
-        }
-        if self.edition >= 4 && !self.has_servers && !self.has_files {
+        if !self.has_servers && !self.has_files {
             // Most writes of such a node go to its standard output.
-            filter.by_argument(libc::SYS_write, 0, BPF_JGT, libc::STDERR_FILENO, trap_if);
+            let actions = [SECCOMP_RET_TRACE, SECCOMP_RET_ALLOW];
+            filter.by_argument(libc::SYS_write, 0, BPF_JGT, libc::STDERR_FILENO, actions);
         }
         if self.has_servers && !self.has_files {
             // Nothing is lost without a crash test, so nobody needs to wait for the real disk.
             let syncs = [libc::SYS_fsync, libc::SYS_fdatasync, libc::SYS_syncfs];
             filter.each(&syncs, error(0));
         }
-        if self.edition >= 4 {
-            filter.each(ABSENT, error(libc::ENOSYS));
-            filter.each(ATTRIBUTE_CALLS, error(libc::EOPNOTSUPP));
-            if self.has_files {
-                // A crash could not come between the kernel's asynchronous writes.
-                filter.each(&[libc::SYS_io_setup], error(libc::ENOSYS));
-            }
+        filter.each(ABSENT, error(libc::ENOSYS));
+        filter.each(ATTRIBUTE_CALLS, error(libc::EOPNOTSUPP));
+        if self.has_files {
+            // A crash could not come between the kernel's asynchronous writes.
+            filter.each(&[libc::SYS_io_setup], error(libc::ENOSYS));
         }
         filter.each(&self.scheduled(), SECCOMP_RET_TRACE);
         filter.each(&self.quiet(), SECCOMP_RET_TRACE);
         for (call, number) in REFUSED {
             filter.each(&[call], error(number));
         }
-        if self.edition < 4 {
-            filter.0.push(answer(SECCOMP_RET_ALLOW));
-            return filter.0;
-        }
         filter.each(HARMLESS, SECCOMP_RET_ALLOW);
         filter.0.push(jump(BPF_JGT, LAST_CALL as u32, 0, 1));
         (filter.0).extend([error(libc::ENOSYS), SECCOMP_RET_TRACE].map(answer));
         filter.0
     }
-}
-
-fn wanted(groups: &[(bool, &[i64])]) -> Vec<i64> {
-    let groups = groups.iter().filter(|(is_wanted, _)| *is_wanted);
-    groups.flat_map(|(_, calls)| *calls).copied().collect()
 }
 
 /// A program in classic BPF. Between its rules, the accumulator holds the number of the call.

@@ -1,7 +1,7 @@
 //! A replacement for the vDSO, the library through which programs read the clock without a system
 //! call.
 //!
-//! It exports `clock_gettime` and, from the third edition on, `gettimeofday`. They advance a virtual
+//! It exports `clock_gettime` and `gettimeofday`. They advance a virtual
 //! clock in the process's own memory. Every 64th reading makes the real system call, so that a loop on
 //! the clock still reaches a trap. C libraries fall back to system calls for the functions that it lacks.
 
@@ -77,7 +77,7 @@ const GETTIMEOFDAY: [&[u8]; 24] = [
 ];
 
 /// Returns an ELF shared object, as elf(5) describes it, that reads the clock at `clock_address`.
-pub(super) fn image(clock_address: u64, edition: u8) -> Vec<u8> {
+pub(super) fn image(clock_address: u64) -> Vec<u8> {
     let [first, second] = [&CLOCK_GETTIME[..], &GETTIMEOFDAY].map(|rest| {
         // The first instruction is `mov rcx, clock_address`.
         [
@@ -87,7 +87,6 @@ pub(super) fn image(clock_address: u64, edition: u8) -> Vec<u8> {
         ]
         .concat()
     });
-    let (symbol_count, after_first) = if edition < 3 { (2, 0) } else { (3, 2) };
     let halves = |low: u64, high: u64| low | high << 32;
     let quarters = |a: u64, b: u64, c: u64, d: u64| halves(a | b << 16, c | d << 16);
     #[rustfmt::skip]
@@ -102,8 +101,8 @@ pub(super) fn image(clock_address: u64, edition: u8) -> Vec<u8> {
         &[4, HASH, 5, STRINGS, 6, SYMBOLS, 10, CODE - STRINGS, 11, 24],
         // DT_SONAME, DT_VERDEF, DT_VERSYM and DT_NULL.
         &[14, VERSION_NAME, 0x6FFF_FFFC, VERSIONS, 0x6FFF_FFF0, VERSIONS + 28, 0, 0],
-        // A hash table whose only bucket leads to symbol 1, and from there to any other.
-        &[halves(1, symbol_count), halves(1, 0), after_first],
+        // A hash table whose only bucket leads to symbol 1, and from there to symbol 2.
+        &[halves(1, 3), halves(1, 0), 2],
         // The null symbol, and two global functions.
         &[0, 0, 0, quarters(1, 0, 0x12, 1), CODE, 0],
         &[quarters(SECOND_NAME, 0, 0x12, 1), CODE + first.len() as u64, 0],

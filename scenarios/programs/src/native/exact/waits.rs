@@ -105,7 +105,7 @@ impl Tracer {
         if is_socket {
             self.check_transfer(call, stat.st_ino, is_nonblocking)?;
         }
-        let sockets = self.sockets.as_mut().filter(|_| is_socket);
+        let sockets = is_socket.then_some(&mut self.sockets);
         let options = sockets.as_ref().and_then(|it| it.options(stat.st_ino));
         let deadline = options.map(|it| it.deadline(SO_RCVTIMEO, self.clock.now));
         let socket = sockets.and_then(|it| it.socket(stat.st_ino));
@@ -202,10 +202,9 @@ impl Tracer {
                 self.thread(call.thread).ok_or(Errno::ESRCH)?.is_exiting = true;
                 return Ok(Reply::Allow);
             }
-            SYS_wait4 | SYS_waitid if self.edition >= 3 => {
+            SYS_wait4 | SYS_waitid => {
                 return self.run_with_real_ids(call).map(Reply::Return);
             }
-            SYS_wait4 | SYS_waitid => return Ok(Reply::Allow),
             _ if is_pending(call.thread, self.signals_of_files(call)) => return Ok(Reply::Allow),
             _ => match self.polled_files(call) {
                 Ok(files) if !is_any_ready(&files) => Condition::Files(files),
@@ -290,10 +289,7 @@ impl Tracer {
 
     pub(super) fn park(&mut self, call: Call, mut wait: Wait) {
         wait.signals = self.signals_of_files(&call);
-        let (now, may_be_monitor) = (
-            self.clock.now,
-            self.edition > 1 && call.thread != call.process,
-        );
+        let (now, may_be_monitor) = (self.clock.now, call.thread != call.process);
         let Some(thread) = self.thread(call.thread) else {
             return;
         };
@@ -376,9 +372,7 @@ impl Tracer {
                 self.continue_stream(call, (file, *events, *done), reason)
                     .into()
             }
-            Condition::Child(_) if self.edition >= 3 => {
-                self.run_with_real_ids(call).map(Reply::Return).into()
-            }
+            Condition::Child(_) => self.run_with_real_ids(call).map(Reply::Return).into(),
             _ => self
                 .end_wait(call, wait, wakeup)
                 .map_or(Reply::Allow, Reply::Return),

@@ -137,6 +137,9 @@ impl Client<'_> {
         };
         match answer {
             Ok(Json::Null) => json!({"type": format!("{kind}_ok")}),
+            Ok(value) if matches!(request, Request::ReadSet) && !value.is_array() => {
+                json!({"type": "read_ok", "value": [value]})
+            }
             Ok(value) => json!({"type": "read_ok", "value": value}),
             Err(failure) => failure.into_reply(),
         }
@@ -200,16 +203,20 @@ impl Client<'_> {
     }
 }
 
-/// Reads a value that a server has returned as text.
-pub(super) fn integer(text: &str) -> Answer {
+/// Reads a value that a server has returned as text. Clients write only integers, so the checks
+/// reject any other text as a value that nobody wrote.
+pub(super) fn value(text: &str) -> Json {
     let number = text.trim().parse::<i64>();
-    number.map(Json::from).map_err(|_| unexpected(text))
+    number.map_or_else(|_| excerpt(text).into(), Json::from)
 }
 
 /// Describes an answer that says nothing certain about its request.
 pub(super) fn unexpected(answer: &str) -> Failure {
-    let start = String::from_iter(answer.trim().chars().take(200));
-    Failure::Unknown(format!("the server answered: {start}"))
+    Failure::Unknown(format!("the server answered: {}", excerpt(answer)))
+}
+
+pub(super) fn excerpt(text: &str) -> String {
+    String::from_iter(text.trim().chars().take(200))
 }
 
 pub(super) fn invalid(what: &str) -> io::Error {

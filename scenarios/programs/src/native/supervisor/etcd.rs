@@ -3,7 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value as Json, json};
 
-use super::adapter::{Answer, Client, Failure, Request, integer, unexpected};
+use super::adapter::{Answer, Client, Failure, Request, unexpected, value};
 use super::http;
 
 /// Each element of a set is a key in this range.
@@ -16,12 +16,12 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
             let range = json!({"key": encoded(key), "serializable": serializable});
             values(&call(client, "range", &range)?)
                 .next()
-                .unwrap_or(Err(Failure::Absent))
+                .ok_or(Failure::Absent)
         }
         Request::ReadSet => {
             let [key, end] = SET.map(encoded);
             let range = json!({"key": key, "range_end": end, "serializable": serializable});
-            values(&call(client, "range", &range)?).collect()
+            Ok(values(&call(client, "range", &range)?).collect())
         }
         Request::Write { key, value } => call(client, "put", &put(key, value)).map(|_| Json::Null),
         Request::Insert { element } => {
@@ -57,10 +57,10 @@ fn put(key: impl ToString, value: i64) -> Json {
     json!({"key": encoded(key), "value": encoded(value)})
 }
 
-fn values(range: &Json) -> impl Iterator<Item = Answer> {
+fn values(range: &Json) -> impl Iterator<Item = Json> {
     range["kvs"].as_array().into_iter().flatten().map(|entry| {
         let bytes = BASE64_STANDARD.decode(entry["value"].as_str().unwrap_or_default());
-        integer(&String::from_utf8_lossy(&bytes.unwrap_or_default()))
+        value(&String::from_utf8_lossy(&bytes.unwrap_or_default()))
     })
 }
 

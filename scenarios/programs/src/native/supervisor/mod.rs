@@ -104,7 +104,7 @@ fn start_in_order(plan: &Plan, deadline: Option<Instant>) -> Result<(), String> 
             1 => String::new(),
             _ => format!("[{number}] "),
         };
-        let command = command(plan, words, plan.environment.as_deref());
+        let command = command(plan, words, Some(&plan.environment));
         let signal = start(process, command, prefix)?;
         if deadline.is_some() || number < processes.len() {
             await_ready(process, &signal, address, deadline)?;
@@ -121,7 +121,7 @@ fn await_steps(plan: &'static Plan) -> io::Result<()> {
     let run = move |index: u8| {
         let process = &plan.servers.processes[usize::from(index)];
         let words = &plan.commands[usize::from(index)];
-        let mut command = command(plan, words, plan.environment.as_deref());
+        let mut command = command(plan, words, Some(&plan.environment));
         let running = spawn(process, &mut command).unwrap_or_else(|reason| fail(&reason, 1));
         let status = watch(process, running, "[step] ", &mpsc::channel().0);
         let _ = { socket }.write_all(&[index, status.success().into()]);

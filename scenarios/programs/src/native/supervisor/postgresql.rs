@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 
 use serde_json::{Value as Json, json};
 
-use super::adapter::{Answer, Client, Connection, Failure, Request, integer, invalid, read_bytes};
+use super::adapter::{Answer, Client, Connection, Failure, Request, invalid, read_bytes, value};
 use crate::Network;
 
 /// Version 3.0 of the protocol, and the parameters of a new session.
@@ -34,12 +34,11 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
     match request {
         Request::Read { key } => {
             let rows = read(client, &select(key))?;
-            rows.first()
-                .map_or(Err(Failure::Absent), |value| integer(value))
+            rows.first().map(|text| value(text)).ok_or(Failure::Absent)
         }
         Request::ReadSet => {
             let rows = read(client, "SELECT value FROM elements")?;
-            rows.iter().map(|value| integer(value)).collect()
+            Ok(rows.iter().map(|text| value(text)).collect())
         }
         Request::Write { key, value } => {
             let upsert = format!(
@@ -81,12 +80,12 @@ pub(super) fn transact(client: &Client<'_>, accesses: &[Json]) -> Answer {
     let results = at_primary(client, &Vec::from_iter(accesses.iter().map(statement)))?;
     let completed = |(access, rows): (&Json, Vec<String>)| {
         let Some(items) = rows.first() else {
-            return Ok(access.clone());
+            return access.clone();
         };
-        let list: Answer = items.split(',').map(integer).collect();
-        Ok(json!([access[0], access[1], list?]))
+        let list: Json = items.split(',').map(value).collect();
+        json!([access[0], access[1], list])
     };
-    accesses.iter().zip(results).map(completed).collect()
+    Ok(accesses.iter().zip(results).map(completed).collect())
 }
 
 fn read(client: &Client<'_>, select: &str) -> Result<Vec<String>, Failure> {

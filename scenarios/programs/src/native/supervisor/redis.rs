@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use serde_json::Value as Json;
 
 use super::adapter::{
-    Answer, Client, Connection, Failure, REDIRECTS_MAX, Request, integer, invalid, read_bytes,
-    read_line, unexpected,
+    Answer, Client, Connection, Failure, REDIRECTS_MAX, Request, invalid, read_bytes, read_line,
+    unexpected, value,
 };
 
 const SET: &str = "set";
@@ -66,16 +66,17 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
         }
         (_, Reply::Error(text)) => Err(unexpected(&text)),
         (Request::Read { .. } | Request::Cas { .. }, Reply::Nil) => Err(Failure::Absent),
-        (Request::Read { .. }, Reply::Text(value)) => integer(&value),
+        (Request::Read { .. }, Reply::Text(text)) => Ok(value(&text)),
         (Request::Cas { from, .. }, Reply::Text(old)) if old != from.to_string() => {
             Err(Failure::Mismatch)
         }
         (Request::ReadSet, Reply::List(items)) => {
-            items.iter().map(|it| integer(it.text())).collect()
+            Ok(items.iter().map(|item| value(item.text())).collect())
         }
         (Request::Write { .. } | Request::Cas { .. } | Request::Insert { .. }, Reply::Text(_)) => {
             Ok(Json::Null)
         }
+        (Request::Read { .. } | Request::ReadSet, reply) => Ok(value(&format!("{reply:?}"))),
         (_, reply) => Err(unexpected(&format!("{reply:?}"))),
     }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 
-use super::adapter::{Answer, Client, Failure, Request, integer, unexpected};
+use super::adapter::{Answer, Client, Failure, Request, excerpt, unexpected, value};
 use super::http::{self, Response};
 use crate::Sign;
 
@@ -47,11 +47,21 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
         }),
         _ if !is_success => Err(other()),
         Request::Read { .. } | Request::ReadSet => {
-            let body: Json = serde_json::from_str(&response.body).map_err(|_| other())?;
-            match (request, body.pointer(&template.value).ok_or_else(other)?) {
-                (Request::ReadSet, Json::Array(items)) => items.iter().map(number).collect(),
-                (Request::ReadSet, _) => Err(other()),
-                (_, value) => number(value),
+            let body = serde_json::from_str::<Json>(&response.body).ok();
+            let found = body.as_ref().and_then(|body| body.pointer(&template.value));
+            match (request, found) {
+                (Request::ReadSet, Some(Json::Array(items))) => {
+                    Ok(items.iter().map(number).collect())
+                }
+                // Go writes an empty list as null.
+                (Request::ReadSet, Some(Json::Null)) => Ok(Json::Array(Vec::new())),
+                (Request::Read { .. }, Some(Json::Null)) => Err(Failure::Absent),
+                (Request::Read { .. }, Some(found)) => Ok(number(found)),
+                (Request::Read { .. }, None) if template.value.is_empty() => {
+                    Ok(value(&response.body))
+                }
+                // The answer claims success, but has no value where the template expects one.
+                _ => Ok(excerpt(&response.body).into()),
             }
         }
         _ => Ok(Json::Null),
@@ -61,13 +71,15 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
 fn has_sign(response: &Response, sign: &Sign) -> bool {
     match sign {
         Sign::Number(status) => response.status == *status,
+        Sign::Text(text) if text.is_empty() => {
+            (200..300).contains(&response.status) && response.body.trim().is_empty()
+        }
         Sign::Text(text) => response.body.contains(text),
     }
 }
 
 /// Reads an integer, or a string that holds one.
-fn number(value: &Json) -> Answer {
-    value
-        .as_str()
-        .map_or_else(|| integer(&value.to_string()), integer)
+fn number(json: &Json) -> Json {
+    json.as_str()
+        .map_or_else(|| value(&json.to_string()), value)
 }

@@ -92,21 +92,25 @@ fn the_hunt_goes_on_if_a_saved_failure_no_longer_fails() {
 
 #[test]
 fn a_hunt_that_tests_nothing_does_not_pass() {
-    let project = Project::new();
-    let fails =
-        |scenario: &str, expected| assert_fails(&project.hunt(scenario).seeds(1..3), expected);
+    let fails = |scenario: &str, expected| {
+        let project = Project::new();
+        assert_fails(
+            &project.hunt(scenario).seeds(1..3).shrink_seconds(0),
+            expected,
+        );
+    };
     // The server exits at once, and its log says why.
     fails(&changed(" {folder}", ""), "usage: ADDRESS PRIMARY FOLDER");
-    fails(&changed("port = 8080", "port = 1"), "UNDECIDED");
+    fails(&changed("port = 8080", "port = 1"), "violates liveness");
     // Only reads succeed, and they are trivially linearizable.
-    fails(&changed("PUT /", "POST /"), "write requests succeeded");
+    fails(&changed("PUT /", "POST /"), "violates liveness");
     fails(
         &changed("\"store {", "\"other {"),
         "starts `other`; expected",
     );
     let built_in = seedbed_scenarios::catalog::find("ddia/5-3").unwrap();
     fails(built_in.text, "starts no server");
-    assert_fails(&project.hunt(SCENARIO).seeds(1..1), "UNDECIDED");
+    assert_fails(&Project::new().hunt(SCENARIO).seeds(1..1), "UNDECIDED");
 }
 
 #[test]
@@ -139,7 +143,7 @@ fn hunt_without_restarts(project: &Project, then: &str) -> ServerHunt {
 fn a_store_that_never_serves_after_a_restart_does_not_pass() {
     let project = Project::new();
     let hunt = hunt_without_restarts(&project, "exec sleep 99").seeds(1..7);
-    assert_fails(&hunt, "no node served a request after it had restarted");
+    assert_fails(&hunt, "violates liveness");
 }
 
 #[test]
@@ -150,13 +154,36 @@ fn a_server_that_dies_is_a_failure_although_the_file_expects_another_check() {
     assert_eq!(project.saved().len(), 1);
 }
 
-/// Faults can have that effect on one run, so it is the whole hunt that lacks the evidence.
 #[test]
-fn reads_that_never_return_a_value_leave_no_single_run_in_doubt() {
+fn a_success_without_a_value_is_a_violation() {
     let project = Project::new();
     let unusable = changed("absent = 404", "absent = 404, value = \"/none\"");
-    let panic = catch_unwind(|| project.hunt(&unusable).seeds(1..4).run()).unwrap_err();
-    let report = panic.downcast::<String>().unwrap();
-    assert!(report.starts_with("UNDECIDED"), "{report}");
-    assert!(!report.contains("could not be checked"), "{report}");
+    let hunt = project.hunt(&unusable).shrink_seconds(0);
+    assert_fails(&hunt, "violates linearizable");
+}
+
+/// Returns a project whose only saved failure is `text`.
+fn project_with_failure(text: &str) -> Project {
+    let project = Project::new();
+    let folder = project.0.path().join("store.failures");
+    fs::create_dir(&folder).unwrap();
+    fs::write(folder.join("saved.toml"), text).unwrap();
+    project
+}
+
+#[test]
+fn a_saved_failure_that_cannot_be_checked_is_no_pass() {
+    let project = project_with_failure(
+        &changed("\"3s\"", "\"1ms\"").replace("[[nemesis]]", "[[nemesis]]\nend = '1ms'"),
+    );
+    assert_fails(&project.hunt(SCENARIO), "saved.toml could not be checked");
+}
+
+#[test]
+fn a_saved_failure_keeps_its_own_steps() {
+    let step = "[[cluster.step]]\nat = '2.9s'\non = 'n0'\ncommand = 'rm -f 0 1 2 3'\n";
+    let (without_faults, _) = SCENARIO.split_once("[[nemesis]]").unwrap();
+    let project = project_with_failure(&format!("{without_faults}{step}"));
+    let hunt = project.hunt(SCENARIO).server("rm");
+    assert_fails(&hunt, "A saved failure still violates linearizable");
 }

@@ -39,7 +39,7 @@ impl Tracer {
             return self.accept(call, file);
         }
         let process = self.processes.get(&call.process).ok_or(Errno::ESRCH)?;
-        let sockets = self.sockets.as_mut().expect("these calls are trapped");
+        let sockets = &mut self.sockets;
         if let Some(reply) = sockets.netlink_call(inode, process, call) {
             return reply;
         }
@@ -87,12 +87,9 @@ impl Tracer {
     fn option_call(&mut self, call: &Call, file: &OwnedFd) -> Result<Reply, Errno> {
         let (level, name) = (call.arguments[1] as i32, call.arguments[2] as i32);
         let process = self.processes.get(&call.process).ok_or(Errno::ESRCH)?;
-        let (sockets, inode) = (
-            self.sockets.as_mut().expect("it has a socket"),
-            inode_of(file),
-        );
+        let (sockets, inode) = (&mut self.sockets, inode_of(file));
         let is_datagram = sockets.known(inode).is_datagram();
-        match options::exists(level, name, self.edition) {
+        match options::exists(level, name) {
             Some(true) if call.number == SYS_getsockopt => {
                 sockets.known(inode).get_option(process, call, file)
             }
@@ -117,7 +114,7 @@ impl Tracer {
         call: &Call,
     ) -> Result<Reply, Errno> {
         let inode = inode_of(&self.process(call)?.file(call.arguments[0] as i32)?);
-        let sockets = self.sockets.as_mut().expect("this call is trapped");
+        let sockets = &mut self.sockets;
         if sockets
             .socket(inode)
             .is_some_and(|socket| socket.is_datagram())
@@ -144,14 +141,14 @@ impl Tracer {
             // Runtimes probe for IPv6 and MPTCP, which many real machines lack too.
             (AF_INET, ..) => return Err(Errno::EPROTONOSUPPORT),
             _ => {
-                self.socket_refused_in = Some(self.round);
+                self.was_refused_a_socket = true;
                 return Err(Errno::EAFNOSUPPORT);
             }
         };
         let descriptor = self.run_with(call, &[AF_UNIX as u64, kind, 0])?;
         if descriptor >= 0 {
             let inode = inode_of(&self.process(call)?.file(descriptor as i32)?);
-            let sockets = self.sockets.as_mut().expect("this call is trapped");
+            let sockets = &mut self.sockets;
             sockets.sockets.insert(inode, Socket::new(state));
         }
         Ok(Reply::Return(descriptor))
@@ -160,12 +157,11 @@ impl Tracer {
     /// Keeps a real Unix socket within the node's folder, where no other node or service is.
     fn unix_socket_call(&mut self, call: &Call, inode: u64) -> Result<Reply, Errno> {
         let [_, address, size, ..] = call.arguments;
-        if self.edition >= 4
-            && call.number == SYS_setsockopt
+        if call.number == SYS_setsockopt
             && let (SOL_SOCKET, name @ (SO_RCVTIMEO | SO_SNDTIMEO)) = (address as i32, size as i32)
         {
-            let value = read_option(self.process(call)?, call, self.edition)?;
-            let sockets = self.sockets.as_mut().expect("this call is trapped");
+            let value = read_option(self.process(call)?, call)?;
+            let sockets = &mut self.sockets;
             let options = sockets.unix_options.entry(inode).or_default();
             options.set(SOL_SOCKET, name, value)?;
         }
@@ -187,7 +183,7 @@ impl Tracer {
 
     fn accept(&mut self, call: &Call, file: OwnedFd) -> Result<Reply, Errno> {
         let ([descriptor, address, size, ..], now) = (call.arguments, self.clock.now);
-        let sockets = self.sockets.as_mut().expect("this call is trapped");
+        let sockets = &mut self.sockets;
         let inode = inode_of(&file);
         if !is_ready(&file, PollFlags::IN) {
             let deadline = (sockets.options(inode)).and_then(|it| it.deadline(SO_RCVTIMEO, now));
@@ -202,7 +198,7 @@ impl Tracer {
         let accepted = self.run_with(call, &[descriptor, 0, 0])?;
         if accepted >= 0 {
             let file = self.process(call)?.file(accepted as i32)?;
-            let sockets = self.sockets.as_mut().expect("this call is trapped");
+            let sockets = &mut self.sockets;
             let peer = sockets.adopt(inode, &file)?;
             write_address(self.process(call)?, address, size, peer)?;
         }
@@ -211,10 +207,7 @@ impl Tracer {
 
     /// Returns the result of a blocking `connect`, whose answer has come.
     pub(in crate::native::exact) fn end_connect(&mut self, file: &OwnedFd) -> Result<Reply, Errno> {
-        let socket = self
-            .sockets
-            .as_mut()
-            .and_then(|it| it.socket(inode_of(file)));
+        let socket = self.sockets.socket(inode_of(file));
         socket.and_then(|it| it.error.take()).map_or(DONE, Err)
     }
 }
@@ -264,10 +257,8 @@ impl Sockets {
     }
 
     fn listen(&mut self, file: &OwnedFd, inode: u64, backlog: u32) -> Result<Reply, Errno> {
-        if self.edition >= 4 {
-            // Linux lets one more connection wait than the program asks for.
-            self.known(inode).backlog = backlog.min(plumbing::BACKLOG as u32) as usize + 1;
-        }
+        // Linux lets one more connection wait than the program asks for.
+        self.known(inode).backlog = backlog.min(plumbing::BACKLOG as u32) as usize + 1;
         let socket = self.known(inode);
         let mut local = match socket.state {
             SocketState::New => socket.local,
@@ -308,7 +299,7 @@ impl Sockets {
     }
 
     fn connect(&mut self, file: OwnedFd, mut to: SocketAddrV4, now: u64) -> Result<Reply, Errno> {
-        let (inode, edition) = (inode_of(&file), self.edition);
+        let inode = inode_of(&file);
         let socket = self.known(inode);
         let mut local = match socket.state {
             SocketState::New => socket.error.take().map_or(Ok(socket.local), Err)?,
@@ -317,7 +308,7 @@ impl Sockets {
                 socket.state = SocketState::Spent;
                 return Err(socket.error.take().unwrap_or(Errno::ECONNABORTED));
             }
-            _ if edition >= 4 && std::mem::take(&mut socket.is_in_progress) => return DONE,
+            _ if std::mem::take(&mut socket.is_in_progress) => return DONE,
             _ => return Err(Errno::EISCONN),
         };
         let node = self.node_at(*to.ip()).ok_or(Errno::ENETUNREACH)?;
@@ -354,7 +345,7 @@ impl Sockets {
     /// Performs `setsockopt`, and returns the value.
     fn set_option(&mut self, inode: u64, process: &Process, call: &Call) -> Result<i128, Errno> {
         let (level, name) = (call.arguments[1] as i32, call.arguments[2] as i32);
-        let value = read_option(process, call, self.edition)?;
+        let value = read_option(process, call)?;
         let options = &mut self.known(inode).options;
         options.set(level, name, value)?;
         let endings = options.endings();
@@ -405,16 +396,14 @@ impl Socket {
 }
 
 /// Reads the value of `setsockopt`.
-fn read_option(process: &Process, call: &Call, edition: u8) -> Result<i128, Errno> {
+fn read_option(process: &Process, call: &Call) -> Result<i128, Errno> {
     let [_, level, name, address, size, _] = call.arguments;
     let (level, name, size) = (level as i32, name as i32, size as u32 as usize);
     let mut bytes = [0; VALUE_BYTES];
     let count = Options::size_bytes(level, name).min(size).min(VALUE_BYTES);
     process.read(address, &mut bytes[..count])?;
     let value = i128::from_le_bytes(bytes);
-    if edition >= 4 {
-        options::check(level, name, value, size)?;
-    }
+    options::check(level, name, value, size)?;
     Ok(value)
 }
 

@@ -124,16 +124,13 @@ impl Connection {
     }
 
     /// Notes that bytes are on their way, if that would stop keep-alive from ending the connection.
-    fn expect_acknowledgement(&mut self, now: u64, edition: u8) {
+    fn expect_acknowledgement(&mut self, now: u64) {
         let keep_alive = self.endings.keep_alive;
         if keep_alive.is_none_or(|it| it.patience() >= RETRANSMIT_NANOS) {
             return;
         }
-        if edition >= 4 {
-            self.confirm_at.get_or_insert(now + ACKNOWLEDGE_NANOS);
-        }
-        // Without a probe of their own, only bytes behind an unanswered one are known to be late.
-        self.has_unprobed_bytes |= edition >= 4 || !self.unanswered.is_empty();
+        self.confirm_at.get_or_insert(now + ACKNOWLEDGE_NANOS);
+        self.has_unprobed_bytes = true;
     }
 
     fn next_probe(&self) -> Option<u64> {
@@ -363,14 +360,14 @@ impl Sockets {
                 Ok(0) => {
                     connection.has_sent_end = true;
                     let (_, is_client) = key;
-                    if self.edition >= 4 && !is_client && !connection.has_received_end {
+                    if !is_client && !connection.has_received_end {
                         (self.lingering).insert(connection.server.port(), now + LINGER_NANOS);
                     }
                     self.send(key, SegmentBody::End);
                 }
                 Ok(count) => {
                     connection.window = connection.window.saturating_sub(count);
-                    connection.expect_acknowledgement(now, self.edition);
+                    connection.expect_acknowledgement(now);
                     let needs_answer = connection.endings.patience.is_some();
                     self.send(key, SegmentBody::Data(buffer[..].into()));
                     if needs_answer {

@@ -24,11 +24,7 @@ impl Tracer {
         let name_of = |address| socket_name(SocketAddrV4::new(address, 0));
         let value = match request {
             SIOCGIFCONF => {
-                let own = self
-                    .sockets
-                    .as_ref()
-                    .expect("this call is trapped")
-                    .address();
+                let own = self.sockets.address();
                 let entry = |address| [&NAME[..], &name_of(address), &[0; 8]].concat();
                 let mut list = [Ipv4Addr::LOCALHOST, own].map(entry).concat();
                 // Without a buffer, the program asks only for the size.

@@ -45,7 +45,6 @@ const FREE_PORTS: Range<u16> = 32_768..61_000;
 /// The sockets of one node.
 pub(super) struct Sockets {
     network: Network,
-    edition: u8,
     plumbing: Plumbing,
     /// The program's sockets, by inode.
     sockets: SortedMap<u64, Socket>,
@@ -98,10 +97,9 @@ enum SocketState {
 
 impl Sockets {
     /// Returns the sockets of a node that has just started. They keep their files in `parent`.
-    pub(super) fn new(network: Network, edition: u8, parent: PathBuf, random: &mut Stream) -> Self {
+    pub(super) fn new(network: Network, parent: PathBuf, random: &mut Stream) -> Self {
         let mut sockets = Self {
             network,
-            edition,
             plumbing: Plumbing::new(parent),
             unix_options: SortedMap::new(),
             spare_ends: SortedMap::new(),
@@ -133,7 +131,7 @@ impl Sockets {
     /// Returns the index of the node to which an address leads.
     fn node_at(&self, address: Ipv4Addr) -> Option<u32> {
         let is_of_a_node = address.octets()[..2] == self.address().octets()[..2];
-        let is_local = self.edition >= 4 && address.is_loopback() && !is_of_a_node;
+        let is_local = address.is_loopback() && !is_of_a_node;
         (self.network.node_at(address)).or(is_local.then_some(self.network.index))
     }
 

@@ -33,7 +33,7 @@ const KNOWN: [(i32, i32, i32); 22] = [
     (SOL_IP, IP_TOS, 0),
 ];
 
-/// The further options of the fourth edition, which only tune TCP or describe it.
+/// The further options, which only tune TCP or describe it.
 const TUNING: [(i32, i32, i128); 21] = [
     (SOL_SOCKET, SO_RCVLOWAT, 1),
     (SOL_SOCKET, SO_DEBUG, 0),
@@ -80,12 +80,12 @@ const ABSENT: [(i32, i32); 10] = [
 const FACTS: [i32; 5] = [SO_ERROR, SO_TYPE, SO_ACCEPTCONN, SO_DOMAIN, SO_PROTOCOL];
 
 /// Returns whether a socket has an option, or nothing if the simulation does not know.
-pub(super) fn exists(level: i32, name: i32, edition: u8) -> Option<bool> {
+pub(super) fn exists(level: i32, name: i32) -> Option<bool> {
     let option = (level, name);
     if level == SOL_SOCKET && FACTS.contains(&name) || KNOWN.iter().any(|it| (it.0, it.1) == option)
     {
         Some(true)
-    } else if edition < 4 || level == SOL_IPV6 || ABSENT.contains(&option) {
+    } else if level == SOL_IPV6 || ABSENT.contains(&option) {
         Some(false)
     } else {
         TUNING

@@ -33,15 +33,15 @@ impl Tracer {
         is_nonblocking: bool,
     ) -> Result<(), Errno> {
         let is_write = writes(call);
-        let Some(socket) = self.sockets.as_mut().and_then(|it| it.socket(inode)) else {
+        let Some(socket) = self.sockets.socket(inode) else {
             return Ok(());
         };
         let unknown = flags(call) & !HARMLESS_FLAGS;
         match socket.state {
             SocketState::Datagram if is_write => self.unsimulated("UDP").map(drop),
             SocketState::Datagram | SocketState::Netlink(_) => Ok(()),
-            _ if self.edition >= 4 && unknown == MSG_ERRQUEUE => Err(Errno::EAGAIN),
-            _ if self.edition >= 4 && unknown != 0 => {
+            _ if unknown == MSG_ERRQUEUE => Err(Errno::EAGAIN),
+            _ if unknown != 0 => {
                 let known = FLAG_NAMES.iter().find(|(flag, _)| unknown & flag != 0);
                 let name = known.map_or(format!("{unknown:#x}"), |(_, name)| (*name).to_owned());
                 self.unsimulated(&format!("the flag {name}")).map(drop)
@@ -54,9 +54,7 @@ impl Tracer {
                 };
                 Err(socket.error.take().unwrap_or(usual))
             }
-            SocketState::Connecting if self.edition >= 4 && is_write && is_nonblocking => {
-                Err(Errno::EAGAIN)
-            }
+            SocketState::Connecting if is_write && is_nonblocking => Err(Errno::EAGAIN),
             _ => Ok(()),
         }
     }
@@ -68,8 +66,8 @@ impl Tracer {
         call: &Call,
         inode: u64,
     ) -> Result<Reply, Errno> {
-        let socket = self.sockets.as_mut().and_then(|it| it.socket(inode));
-        if self.edition < 4 || socket.is_none() {
+        let socket = self.sockets.socket(inode);
+        if socket.is_none() {
             return Ok(Reply::Allow);
         }
         let [first, second, third, fourth, name, name_size] = call.arguments;
