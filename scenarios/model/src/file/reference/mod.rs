@@ -17,7 +17,7 @@ use super::format::{Format, TableNode};
 /// | `engine/lsm` | the settings that one kind of a table declares |
 /// | `fault/kinds` | which fields go with which kind |
 /// | `like/etcd` | the settings that a profile translates |
-/// | `checks`, `limits`, `message-kinds`, `measures/run`, `measures/operations`, `measures/replica`, `measures/protocol` | catalogs |
+/// | `checks`, `limits`, `message-kinds`, `measures/clients`, `measures/run`, `measures/operations`, `measures/replica`, `measures/protocol` | catalogs |
 pub fn markdown(name: &str) -> Option<String> {
     catalogs::markdown(name).or_else(|| render(name, Format::get()))
 }
