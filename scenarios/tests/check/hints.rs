@@ -103,13 +103,14 @@ fn an_initial_value_that_explains_the_history_is_named() {
 fn a_history_that_tests_nothing_says_so() {
     let nothing = "0 :invoke :write 5\n0 :info :write 5\n1 :invoke :read nil\n1 :fail :read nil\n";
     let only_writes = "0 :invoke :write 5\n0 :ok :write 5\n1 :invoke :read nil\n";
-    for (text, reason, verdict) in [
-        (nothing, "no operation succeeded", Verdict::Undecided),
-        (only_writes, "no read returned a value", Verdict::Holds),
+    for (text, reason) in [
+        (nothing, "no operation succeeded"),
+        (only_writes, "no read returned a value"),
     ] {
         for asked in ["linearizable", LADDER] {
             let answer = checked("history.txt", text, asked);
-            assert_eq!(answer.verdict(), verdict);
+            assert_eq!(answer.verdict(), Verdict::Undecided);
+            assert!(!answer.to_json().contains(r#""verdict":"holds""#));
             assert!(
                 answer
                     .to_short_text()

@@ -378,8 +378,8 @@ pub struct CheckOptions {
     /// unknown
     #[arg(long, value_name = "JSON", default_value = "null", allow_hyphen_values = true, value_parser = parse_initial)]
     pub initial: Initial,
-    /// How to interpret a read that returned null [default: any for Jepsen histories, otherwise
-    /// initial]
+    /// How to interpret a read that returned null [default: initial; a Jepsen history is undecided
+    /// if the choice matters]
     #[arg(long, value_enum)]
     pub null_read: Option<NullRead>,
     /// Which order of events to trust

@@ -107,10 +107,26 @@ pub(super) fn check(
         finals: finals.as_ref(),
     };
     let read_in = began.elapsed();
-    let answer = match listed.len() {
-        ..=1 => check::judge(&case, asked),
-        _ => check::judge_each(&case, &listed),
+    let judge = |setting: &Setting| {
+        let case = Case { setting, ..case };
+        match listed.len() {
+            ..=1 => check::judge(&case, asked),
+            _ => check::judge_each(&case, &listed),
+        }
     };
+    let answer = judge(&setting).and_then(|mut answer| {
+        let holds = answer
+            .rungs()
+            .iter()
+            .any(|rung| rung.verdict == Verdict::Holds);
+        if holds && has_unexplained_null_reads(options, &imported) {
+            answer.doubt_null_reads(&judge(&Setting {
+                null_read: NullRead::Initial,
+                ..setting.clone()
+            })?);
+        }
+        Ok(answer)
+    });
     let answer = match answer {
         Ok(answer) => answer,
         Err(unsupported) => {
@@ -129,14 +145,13 @@ pub(super) fn check(
         read_in.as_secs_f64(),
         judged_in.as_secs_f64()
     ));
-    warn_about_null_reads(options, &imported, &setting);
     let text = match options.format {
         Format::Text if env.wants_details => answer.to_text(),
         Format::Text => answer.to_short_text(),
         Format::Json => answer.to_json() + "\n",
     };
     print_as(options.format, &text)?;
-    Ok(exit(answer.verdict()).strictly(env, answer.conclusion()))
+    Ok(exit(answer.verdict()))
 }
 
 /// Returns the guarantees that `--guarantee` lists. There are none if it is absent or asks for all.
@@ -213,7 +228,7 @@ fn check_transactions(
         Format::Json => answer.to_json() + "\n",
     };
     print_as(options.format, &text)?;
-    let status = exit(answer.verdict()).strictly(env, answer.conclusion());
+    let status = exit(answer.verdict());
     let unwritten = answer.unwritten_reads();
     if unwritten > 0 && options.initial == Initial::Value(None) {
         imported.transactions.set_initial(Value::Int(0));
@@ -237,21 +252,14 @@ fn exit(verdict: Verdict) -> Exit {
     }
 }
 
-/// Warns if null reads were ignored because of the input format's default. Such reads do not affect
-/// the verdict, which may surprise a user who intended them to mean that the key was absent.
-fn warn_about_null_reads(options: &CheckOptions, imported: &Imported, setting: &Setting) {
-    if options.null_read.is_some() || setting.null_read != NullRead::Any {
-        return;
-    }
-    let is_null = |it: &&Operation| matches!(it.completion(), Some(Completion::Ok(None)));
-    let reads = imported.history.operations().filter(|it| !it.is_update());
-    let count = reads.filter(is_null).count();
-    if count > 0 {
-        tell(&format!(
-            "reads that returned nil: {count}; as in Knossos they are always legal, but with `--null-read initial` they \
-             mean that the key was absent"
-        ));
-    }
+/// Returns whether a read returned null, and neither the format nor the user says what that means.
+fn has_unexplained_null_reads(options: &CheckOptions, imported: &Imported) -> bool {
+    let is_null_read = |operation: &Operation| {
+        !operation.is_update() && matches!(operation.completion(), Some(Completion::Ok(None)))
+    };
+    options.null_read.is_none()
+        && imported.null_read() == NullRead::Any
+        && imported.history.operations().any(is_null_read)
 }
 
 /// Returns the name of a file as shown in messages.

@@ -203,15 +203,50 @@ fn the_initial_value_and_what_null_says_decide() {
 }
 
 #[test]
-fn a_read_of_nil_says_nothing_in_edn_unless_it_is_said() {
+fn a_verdict_that_depends_on_a_read_of_nil_is_undecided_in_edn() {
     let bench = Bench::of(&["check"]);
     let history = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n\
                    {:process 0 :type :invoke :f :read :value nil}\n{:process 0 :type :ok :f :read :value nil}\n";
     bench.put("h.edn", history);
     let told = bench.seedbed(&["h.edn"]);
-    assert_eq!(told.status.code(), Some(0));
-    assert!(text(&told.stderr).contains("--null-read initial"));
+    assert_eq!(told.status.code(), Some(3));
     assert_eq!(bench.answer(&["h.edn", "--null-read", "initial"]).1, 1);
+
+    let read = |value| {
+        format!(
+            "{{:process 0 :type :invoke :f :read :value nil}}\n{{:process 0 :type :ok :f :read :value {value}}}\n"
+        )
+    };
+    bench.put("h.edn", &(history.to_owned() + &read("1")));
+    for guarantee in ["linearizable", "ladder"] {
+        let (result, status) = bench.answer(&["h.edn", "--guarantee", guarantee]);
+        assert_eq!((&result["verdict"], status), (&"undecided".into(), 3));
+    }
+    assert!(text(&bench.ends("h.edn", 3).stdout).contains("(see line 4)"));
+    bench.ends("h.edn --null-read any", 0);
+    bench.ends("h.edn --null-read initial", 1);
+
+    // A read of nil before the write is legal either way, and a wrong value is wrong either way.
+    let write = history.split_inclusive('\n').take(2).collect::<String>();
+    bench.put("early.edn", &(read("nil") + &write + &read("1")));
+    bench.ends("early.edn", 0);
+    bench.put("wrong.edn", &(history.to_owned() + &read("2")));
+    bench.ends("wrong.edn", 1);
+}
+
+#[test]
+fn a_history_that_tests_nothing_is_undecided() {
+    let bench = Bench::of(&["check"]);
+    for (function, value) in [(":write", "1"), (":txn", "[[:append 1 1]]")] {
+        let line = |kind| format!("{{:process 0 :type :{kind} :f {function} :value {value}}}\n");
+        bench.put("h.edn", &(line("invoke") + &line("ok")));
+        assert!(text(&bench.ends("h.edn", 3).stdout).starts_with("UNDECIDED"));
+        for guarantee in ["", "--guarantee ladder"] {
+            let json = bench.ends(&format!("h.edn --format json {guarantee}"), 3);
+            let json = text(&json.stdout);
+            assert!(!json.contains("\"holds\""), "{json}");
+        }
+    }
 }
 
 #[test]

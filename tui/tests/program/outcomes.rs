@@ -286,7 +286,7 @@ fn a_check_counts_losses_and_does_not_pass_guarantees_about_absent_reads() {
     let (result, status) = answer(&bench, "h.jsonl --guarantee no-split-brain");
     assert_eq!(
         (&result["untested"], status),
-        (&json!("no read returned a value"), 0)
+        (&json!("no read returned a value"), 3)
     );
 }
 

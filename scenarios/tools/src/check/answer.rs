@@ -4,7 +4,6 @@ use std::fmt;
 
 use seedbed_checkers::checkers::guarantee::Standing;
 use seedbed_checkers::checkers::{Finding, Order, Question, Witness};
-use seedbed_checkers::history::Operation;
 use seedbed_ordered::SortSlice;
 use serde::Serialize;
 
@@ -86,6 +85,10 @@ impl Rung {
             }
         }
         rung
+    }
+
+    pub(super) fn leave_undecided(&mut self, reason: String) {
+        (self.verdict, self.reason) = (Verdict::Undecided, Some(reason));
     }
 }
 
@@ -207,13 +210,10 @@ impl Answer {
         let verdict = strongest(&rungs);
         let ignored = case.imported.ignored_fields().iter();
         let support = coverage::support(case, &rungs);
-        // A history in which nothing succeeded is no pass.
-        if support.iter().all(|it| it.not_checked.is_some())
-            && !history.operations().any(Operation::is_ok)
-        {
-            for (rung, support) in rungs.iter_mut().zip(&support) {
-                (rung.verdict, rung.reason) =
-                    (Verdict::Undecided, support.not_checked.map(str::to_owned));
+        // A guarantee that the history does not test is no pass.
+        for (rung, support) in rungs.iter_mut().zip(&support) {
+            if let Some(reason) = support.not_checked {
+                rung.leave_undecided(reason.to_owned());
             }
         }
         Self {
@@ -233,6 +233,24 @@ impl Answer {
             operations: history.operation_count(),
             model: case.setting.model.name(),
             order: case.setting.order,
+        }
+    }
+
+    /// Leaves each guarantee undecided that holds only because reads of null were ignored. `strict`
+    /// is the answer to the same request if such reads mean that the key was absent.
+    pub fn doubt_null_reads(&mut self, strict: &Self) {
+        for (index, other) in strict.rungs.iter().enumerate() {
+            let (rung, support) = (&mut self.rungs[index], &mut self.support[index]);
+            assert_eq!(rung.guarantee, other.guarantee);
+            if rung.verdict == Verdict::Holds && other.verdict != Verdict::Holds {
+                let line = other.culprit.map(|line| format!(" (see line {line})"));
+                rung.leave_undecided(format!(
+                    "the verdict depends on reads of nil{}: add `--null-read initial` if they mean \
+                     that the key was absent, or `--null-read any` if their results are unknown",
+                    line.unwrap_or_default()
+                ));
+                *support = Support::default();
+            }
         }
     }
 

@@ -64,7 +64,7 @@ impl Answer {
         text
     }
 
-    /// Returns the outcome. Unlike the verdict, it is undecided if the history tests nothing.
+    /// Returns the verdict as the outcome of a report.
     pub fn conclusion(&self) -> Conclusion {
         conclude(&self.rows()).0
     }
@@ -75,9 +75,7 @@ impl Answer {
                 .proof
                 .as_ref()
                 .map_or(String::new(), |it| it.summary.clone()),
-            untested: support
-                .not_checked
-                .filter(|_| rung.verdict == Verdict::Holds),
+            untested: support.not_checked,
             rung: rung.clone(),
         };
         self.rungs.iter().zip(&self.support).map(row).collect()
@@ -104,7 +102,7 @@ pub(super) struct Row {
     pub(super) rung: Rung,
     /// The violation in a few words.
     pub(super) finding: String,
-    /// The reason why the history does not test a guarantee that holds.
+    /// The reason why the history does not test the guarantee, which is then undecided.
     pub(super) untested: Option<&'static str>,
 }
 
@@ -118,7 +116,6 @@ fn worst(rows: &[Row]) -> Option<&Row> {
 
 /// Returns the outcome of a check, and the reason for it.
 pub(super) fn conclude(rows: &[Row]) -> (Conclusion, String) {
-    let is_tested = rows.iter().any(|it| it.untested.is_none());
     match worst(rows).map(|it| (it.rung.verdict, it, &it.rung)) {
         Some((Verdict::Violated, row, rung)) => {
             let line = rung.culprit.map(|it| format!(" at line {it}"));
@@ -130,8 +127,8 @@ pub(super) fn conclude(rows: &[Row]) -> (Conclusion, String) {
                 format!("{} ({rung}{place})", row.finding),
             )
         }
-        Some((verdict, row, rung)) if verdict == Verdict::Undecided || !is_tested => {
-            let reason = row.untested.or(rung.reason.as_deref()).unwrap_or_default();
+        Some((Verdict::Undecided, _, rung)) => {
+            let reason = rung.reason.as_deref().unwrap_or_default();
             (Conclusion::Undecided, format!("{reason} ({rung})"))
         }
         Some((_, _, rung)) if rows.len() == 1 => (Conclusion::Ok, format!("{rung} holds")),
@@ -159,7 +156,7 @@ pub(super) fn short_text(rows: &[Row], heading: &str, figures: &[String]) -> Str
         ("Also", Verdict::Violated, false),
         ("Unknown", Verdict::Undecided, false),
         ("Held", Verdict::Holds, false),
-        ("Untested", Verdict::Holds, true),
+        ("Untested", Verdict::Undecided, true),
     ] {
         let is_told =
             |row: &Row| verdict != Verdict::Holds && first.is_some_and(|it| std::ptr::eq(it, row));
@@ -182,9 +179,9 @@ pub(super) fn short_text(rows: &[Row], heading: &str, figures: &[String]) -> Str
     text
 }
 
-/// Like [`in_words`], but a guarantee that the history does not test is not said to hold.
+/// Like [`in_words`], but calls a guarantee not checked if the history does not test it.
 pub(super) fn outcome(rung: &Rung, untested: Option<&str>) -> String {
-    match untested.filter(|_| rung.verdict == Verdict::Holds) {
+    match untested {
         Some(reason) => format!("not checked: {reason}"),
         None => in_words(rung),
     }

@@ -121,17 +121,21 @@ impl<'a> TransactionAnswer<'a> {
 
     /// Returns the overall verdict. It is violated if any requested level is violated, and otherwise
     /// undecided if any is undecided. Without a level, a bank is judged by its invariants.
-    /// A history without a commit is undecided.
+    /// A history that tests nothing is undecided.
     pub fn verdict(&self) -> Verdict {
-        if self.is_without_success() {
+        if self.untested().is_some() {
             Verdict::Undecided
         } else {
             self.found()
         }
     }
 
-    fn is_without_success(&self) -> bool {
-        self.outcomes().ok == 0 && self.found() == Verdict::Holds
+    /// Leaves a rung undecided if the history does not test it.
+    fn if_tested(&self, mut rung: Rung) -> Rung {
+        if let Some(reason) = self.untested() {
+            rung.leave_undecided(reason.to_owned());
+        }
+        rung
     }
 
     fn found(&self) -> Verdict {
@@ -186,7 +190,7 @@ impl<'a> TransactionAnswer<'a> {
             }),
             rung: anomaly
                 .map(|it| self.told(rung.guarantee, it))
-                .unwrap_or(rung),
+                .unwrap_or_else(|| self.if_tested(rung)),
             untested: self.untested(),
         };
         if self.is_about_invariants() {
@@ -214,14 +218,7 @@ impl<'a> TransactionAnswer<'a> {
     /// checking transactions documents the fields.
     pub fn to_json(&self) -> String {
         let level = |level| JsonLevel {
-            rung: if self.is_without_success() {
-                Rung {
-                    verdict: Verdict::Undecided,
-                    ..self.rung(level)
-                }
-            } else {
-                self.rung(level)
-            },
+            rung: self.if_tested(self.rung(level)),
             anomaly: self.report.anomaly(level).map(IsolationAnomaly::name),
         };
         let all = || JsonLevel {
@@ -345,6 +342,9 @@ impl<'a> TransactionAnswer<'a> {
     }
 
     fn strongest(&self) -> Vec<&'static str> {
+        if self.untested().is_some() {
+            return Vec::new();
+        }
         self.report
             .strongest()
             .into_iter()
@@ -460,6 +460,7 @@ impl<'a> TransactionAnswer<'a> {
 
     fn untested(&self) -> Option<&'static str> {
         let has_reads = self.imported.transactions.has_reads() || self.is_bank();
+        let has_reads = has_reads && self.outcomes().ok > 0;
         (!has_reads && self.found() == Verdict::Holds)
             .then_some("no committed transaction read anything")
     }
