@@ -78,7 +78,7 @@ fn the_exit_status_follows_the_requirement() {
 }
 
 #[test]
-fn every_format_shows_the_caveats_of_a_harmless_change() {
+fn every_format_shows_the_caveats_of_a_change() {
     let bench = versions();
     let record = |namespace, field| {
         let field = json!({"name": field, "type": ["null", "string"], "default": null});
@@ -98,15 +98,23 @@ fn every_format_shows_the_caveats_of_a_harmless_change() {
         &(message("Order", "reserved 1;") + "message Gone {}"),
     );
     assert!(!bench.prints("a.proto c.proto").contains("warning"));
-    for (versions, caveats) in [
-        ("a.proto b.proto", ["`user` was removed", "reserved"]),
-        ("a.avsc b.avsc", ["the alias `mail`", "namespaces differ"]),
-        ("a.thrift b.thrift", ["reads null", "is required"]),
-        ("a.proto v1.proto", ["counts as a rename", "Gone"]),
+    for (versions, status, caveats) in [
+        ("a.proto b.proto", 0, ["`user` was removed", "reserved"]),
+        (
+            "a.avsc b.avsc",
+            3,
+            ["the alias `mail`", "namespaces differ"],
+        ),
+        ("a.thrift b.thrift", 3, ["reads null", "is required"]),
+        ("a.proto v1.proto", 0, ["counts as a rename", "Gone"]),
     ] {
         for format in ["text", "json", "github"] {
             says(
-                &bench.prints(&format!("{versions} --format {format}")),
+                &text(
+                    &bench
+                        .ends(&format!("{versions} --format {format}"), status)
+                        .stdout,
+                ),
                 &caveats,
             );
         }
@@ -114,16 +122,13 @@ fn every_format_shows_the_caveats_of_a_harmless_change() {
 }
 
 #[test]
-fn a_reused_number_qualifies_the_answer_and_can_fail_a_check() {
+fn a_free_number_or_a_rename_qualifies_the_answer_and_can_fail_a_check() {
     let bench = Bench::of(&["evolve"]);
     bench.put("old.proto", &message("User", "string email = 4;"));
     bench.put("removed.proto", &message("User", ""));
     bench.put("reserved.proto", &message("User", "reserved 4;"));
     bench.put("reused.proto", &message("User", "string hint = 4;"));
-    for versions in [
-        "old.proto removed.proto",
-        "old.proto removed.proto reused.proto",
-    ] {
+    for versions in ["old.proto removed.proto", "old.proto reused.proto"] {
         let report = bench.prints(versions);
         let second = report.lines().nth(1).expect("several lines");
         assert!(second.contains("see 1 warning below"), "{report}");
@@ -145,6 +150,74 @@ fn a_reused_number_qualifies_the_answer_and_can_fail_a_check() {
     }
     let report = bench.prints("old.proto reserved.proto --deny-warnings");
     assert!(!report.contains("warning"), "{report}");
+}
+
+#[test]
+fn bytes_that_may_mean_something_else_are_unknown_until_accepted() {
+    let user = |body| message("User", body);
+    let google = |name: &str| {
+        let import = format!("import \"google/protobuf/{}.proto\";", name.to_lowercase());
+        message("Job", &format!("google.protobuf.{name} expires = 1;")) + &import
+    };
+    let avro = |name| {
+        let field = json!({"name": name, "type": "string", "default": ""});
+        json!({"type": "record", "name": "R", "fields": [field]}).to_string()
+    };
+    let thrift = |symbols| format!("enum E {{ {symbols} }} struct R {{ 1: required E e }}");
+    let (email, hint) = (user("string email = 4;"), user("string hint = 4;"));
+    for (extension, versions) in [
+        ("proto", vec![google("Timestamp"), google("Duration")]),
+        ("proto", vec![user("reserved 4;"), hint.clone()]),
+        ("proto", vec![email, user(""), hint]),
+        (
+            "proto",
+            vec![
+                user("enum E { A = 0; } E kind = 4;"),
+                user("int32 age = 4;"),
+            ],
+        ),
+        ("avsc", vec![avro("mail"), avro("email")]),
+        ("thrift", vec![thrift("A"), thrift("A, B")]),
+    ] {
+        let (bench, mut files) = (Bench::of(&["evolve"]), Vec::new());
+        for (number, schema) in versions.iter().enumerate() {
+            files.push(format!("v{number}.{extension}"));
+            bench.put(&files[number], schema);
+        }
+        let check = files.join(" ") + " --accepted ok.toml";
+        let report = text(&bench.ends(&check, 3).stdout);
+        assert!(report.starts_with("It is not known"), "{report}");
+        assert!(!report.contains("is safe"), "{report}");
+        let json = bench.ends(&format!("{check} --format json"), 3).stdout;
+        let json: serde_json::Value = serde_json::from_slice(&json).unwrap();
+        assert_eq!(
+            [&json["holds"], &json["passes"]],
+            [&json!(null), &json!(false)]
+        );
+        bench.ends(&format!("{check} --deny-warnings"), 1);
+        if extension == "thrift" {
+            // Only old code lacks the symbol.
+            bench.ends(&format!("{check} --require backward"), 0);
+        }
+        bench.ends(&format!("{check} --accept intended"), 0);
+        bench.ends(&check, 0);
+    }
+}
+
+#[test]
+fn a_file_that_accepts_a_warning_by_its_text_still_does() {
+    let bench = Bench::of(&["evolve"]);
+    bench.put("old.proto", &message("User", "reserved 4;"));
+    bench.put("new.proto", &message("User", "string hint = 4;"));
+    // As version 0.1 wrote it.
+    let entry = r#"[[accepted]]
+kind = "warning"
+path = "new.proto"
+harm = "`hint` has the number 4, which was reserved, so it can read the old values of a removed field. Give it a number that was never used."
+reason = "No old data is left."
+"#;
+    bench.put("ok.toml", entry);
+    bench.ends("old.proto new.proto --accepted ok.toml --deny-warnings", 0);
 }
 
 #[test]

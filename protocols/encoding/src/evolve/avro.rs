@@ -2,6 +2,7 @@
 
 use std::ptr;
 
+use super::Direction;
 use super::advice::{Cause, NARROWED, NOT_TEXT};
 use super::difference::{enum_type, partners, same_unit};
 use super::walk::{Hop, Mode, Risk, Site, Walk};
@@ -152,9 +153,14 @@ fn matched(walk: &mut Walk<'_>, site: &Site<'_>, pair: [&Type; 2]) {
         let cause = Cause::TypeChanged("The same raw value stands for another time or amount.");
         let site = walk.assume(site, RAW_VALUES);
         walk.doubt(&site, cause, Risk::Loss, walk.samples(pair[0]));
-    } else if let Some(risk) = logical_risk(pair) {
+    } else if let Some((risk, doubts)) = logical_risk(pair) {
         let [old, new] = walk.typed(pair).map(|it| it.schema.type_name(it.ty));
-        walk.warn_about_type(site, pair[1], format!("`{old}` has become `{new}`. {risk}"));
+        walk.warn_about_type(
+            site,
+            pair[1],
+            format!("`{old}` has become `{new}`. {risk}"),
+            doubts,
+        );
     }
     match underlying {
         [Type::List(from), Type::List(to)] => types(walk, &site.inside(Hop::Item), [from, to]),
@@ -182,7 +188,7 @@ fn matched(walk: &mut Walk<'_>, site: &Site<'_>, pair: [&Type; 2]) {
                     "`{old}` has become `{new}`. Apache's library for Python does not match the \
                      two, and in a union Java's may not. Give `{new}` the alias `{old}`."
                 );
-                walk.warn_about_type(site, pair[1], message);
+                walk.warn_about_type(site, pair[1], message, &[]);
             }
             walk.reach(site, underlying);
         }
@@ -206,20 +212,25 @@ fn matched(walk: &mut Walk<'_>, site: &Site<'_>, pair: [&Type; 2]) {
 }
 
 /// Describes the risk of a change of logical type that keeps each raw value.
-fn logical_risk(pair: [&Type; 2]) -> Option<&'static str> {
+fn logical_risk(pair: [&Type; 2]) -> Option<(&'static str, &'static [Direction])> {
     let logical = pair.map(|it| match it {
         Type::Logical(logical, _) => Some(logical),
         _ => None,
     });
     match logical {
         [old, new] if old == new => None,
-        [Some(_), Some(_)] => Some(
+        [Some(_), Some(_)] => Some((
             "Java's library cannot write a number back that has more digits than its own precision.",
-        ),
-        _ if logical.contains(&Some(&Logical::Named("uuid"))) => {
-            Some("Java's library fails on a value that is not a UUID, if it expects one.")
-        }
-        _ => Some("The raw values stay the same, so they must already have had this meaning."),
+            &[],
+        )),
+        _ if logical.contains(&Some(&Logical::Named("uuid"))) => Some((
+            "Java's library fails on a value that is not a UUID, if it expects one.",
+            &[],
+        )),
+        _ => Some((
+            "The raw values stay the same, so they must already have had this meaning.",
+            Direction::READS,
+        )),
     }
 }
 

@@ -58,6 +58,7 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
             }
             gaps.warnings
                 .extend((!old_minor.contains(reason)).then(|| Warning {
+                    doubts: &[],
                     new: location.clone(),
                     message: format!("This file has a mistake: {reason}. {consequence}"),
                 }));
@@ -84,7 +85,11 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
             let message = format!(
                 "The old version of {path} has a mistake: {reason}. That does not affect its bytes."
             );
-            gaps.warnings.push(Warning { new, message });
+            gaps.warnings.push(Warning {
+                new,
+                message,
+                doubts: &[],
+            });
         }
     }
     for name in new
@@ -95,6 +100,7 @@ pub(super) fn of([old, new]: [&Schema; 2]) -> Gaps {
         let is_it = |it: &SourceFile| format!("/{}", it.path).ends_with(&format!("/{name}"));
         if let Some(file) = old.files.iter().position(is_it) {
             gaps.warnings.push(Warning {
+                doubts: &[],
                 new: in_new(&Location { file, span: 0..0 }),
                 message: format!(
                     "`{name}` was removed, but it is still imported. Its types were not compared."

@@ -162,6 +162,7 @@ impl<'a> Comparison<'a> {
             let name = &symbol.name;
             let Some(heir) = reader.numbered(symbol.number) else {
                 self.warnings.push(Warning {
+                    doubts: &[],
                     new: self.direction.orient(fields.locations())[1].clone(),
                     message: format!("In JSON, {reading} code cannot keep the symbol `{name}`, which it lacks, and reads the field as unset."),
                 });

@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 
 use seedbed_ordered::{SortedMap, SortedSet};
 
+use super::Direction;
 use super::walk::{Site, Walk};
 use crate::avro::resolution::{branches, first_match};
 use crate::schema::{RecordType, Type, Typed};
@@ -51,7 +52,7 @@ pub(super) fn warn(
             "`{old}` was removed and `{new}` was added. If that is a rename, new code reads \
              the default in place of every old value. Then give `{new}` the alias `{old}`."
         );
-        walk.warn(site, field, message);
+        walk.warn(site, field, message, Direction::READS);
     }
 }
 

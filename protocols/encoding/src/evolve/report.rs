@@ -131,6 +131,9 @@ pub struct Warning {
     pub new: Location,
     /// The doubt and its remedy, in full sentences.
     pub message: String,
+    /// The directions in which the same bytes may mean something else, so that only a person can
+    /// tell whether the change is compatible. It is empty for other warnings.
+    pub doubts: &'static [Direction],
 }
 
 /// A top type that only one version has.
@@ -276,6 +279,9 @@ impl Calls {
 impl Direction {
     /// All directions, in the order of a report.
     pub const ALL: [Self; 3] = [Self::Backward, Self::Forward, Self::Rewrite];
+
+    /// The directions in which one version uses the other's values.
+    pub const READS: &[Self] = &[Self::Backward, Self::Forward];
 
     /// Returns the name in lower case.
     pub fn name(self) -> &'static str {

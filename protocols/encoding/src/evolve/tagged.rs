@@ -71,7 +71,21 @@ pub(super) fn records<'s>(walk: &mut Walk<'_>, site: &Site<'s>, records: [&'s Re
                     "`{new}` has the number of `{old}`, so it counts as a rename. If it means \
                      something else, give it a number that was never used."
                 );
-                walk.warn(site, fields[1], message);
+                // A plain rename keeps the type. A message's type is compared by `replaced_type`.
+                let [before, after] =
+                    walk.typed(fields.map(item_type))
+                        .map(|typed| match typed.ty {
+                            Type::Named(_) | Type::Map(..) => None,
+                            scalar => Some(scalar),
+                        });
+                let is_plain =
+                    before == after && discriminant(&field.ty) == discriminant(&fields[1].ty);
+                walk.warn(
+                    site,
+                    fields[1],
+                    message,
+                    if is_plain { &[] } else { Direction::READS },
+                );
             }
             let is_meant = site.mode == Mode::Rewrite || partner == receiver;
             let site = site
@@ -133,7 +147,7 @@ fn reservations(walk: &mut Walk<'_>, site: &Site<'_>, [old, new]: [&RecordType; 
                      values of a removed field. Give it a number that was never used.",
                     field.name
                 );
-                walk.warn(site, field, message);
+                walk.warn(site, field, message, Direction::READS);
                 is_reused = true;
             }
         }

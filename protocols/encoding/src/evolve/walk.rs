@@ -195,17 +195,33 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Warns about one of the reader's fields.
-    pub(super) fn warn(&mut self, site: &Site<'_>, field: &Field, message: String) {
-        self.warn_at(site, field.location.clone(), message);
+    /// Warns about one of the reader's fields. See [`Warning::doubts`].
+    pub(super) fn warn(
+        &mut self,
+        site: &Site<'_>,
+        field: &Field,
+        message: String,
+        doubts: &'static [Direction],
+    ) {
+        self.warn_at(site, field.location.clone(), message, doubts);
     }
 
     /// Warns about the type at a site, in the name of the reader's field that contains it.
-    pub(super) fn warn_about_type(&mut self, site: &Site<'_>, ty: &Type, message: String) {
+    pub(super) fn warn_about_type(
+        &mut self,
+        site: &Site<'_>,
+        ty: &Type,
+        message: String,
+        doubts: &'static [Direction],
+    ) {
         let new =
             site.fields[1].map_or_else(|| location(self.reader, ty), |it| it.location.clone());
         if site.mode == Mode::Read {
-            self.warnings.push(Warning { new, message });
+            self.warnings.push(Warning {
+                new,
+                message,
+                doubts,
+            });
         }
     }
 
@@ -214,13 +230,23 @@ impl<'a> Walk<'a> {
         let record = location(self.reader, &self.nodes[site.node].types[1]);
         // Nobody can edit one of Google's built-in files, which have no text here.
         if !self.reader.files[record.file].text.is_empty() {
-            self.warn_at(site, record, message);
+            self.warn_at(site, record, message, &[]);
         }
     }
 
-    fn warn_at(&mut self, site: &Site<'_>, new: Location, message: String) {
+    fn warn_at(
+        &mut self,
+        site: &Site<'_>,
+        new: Location,
+        message: String,
+        doubts: &'static [Direction],
+    ) {
         if site.mode == Mode::Read && site.hops.is_empty() {
-            self.warnings.push(Warning { new, message });
+            self.warnings.push(Warning {
+                new,
+                message,
+                doubts,
+            });
         }
     }
 

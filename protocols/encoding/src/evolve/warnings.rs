@@ -7,13 +7,19 @@ use seedbed_ordered::{SortSlice, SortedSet};
 use super::collections::collection;
 use super::difference::{enum_type, partners};
 use super::roots::{counterparts, namesakes};
-use super::{Root, Versions, Warning};
+use super::{Direction, Root, Versions, Warning};
 use crate::protobuf::json_name;
 use crate::schema::outline::Collection;
 use crate::schema::{
     EnumType, Field, Kind, Language, Location, Presence, RecordType, Schema, Type, Typed,
 };
 use crate::tagged::file_name;
+
+/// The directions in which the old and the new version read the other's data.
+const READ_BY: [&[Direction]; 2] = [
+    &[Direction::Forward, Direction::Rewrite],
+    &[Direction::Backward],
+];
 
 /// Warns about the removed types that no other type contained.
 pub(super) fn of_removed(schemas: [&Schema; 2], removed: &[Root]) -> Vec<Warning> {
@@ -25,6 +31,7 @@ pub(super) fn of_removed(schemas: [&Schema; 2], removed: &[Root]) -> Vec<Warning
     };
     let minor = SortedSet::from_iter(old.roots.iter().filter(is_minor).map(|it| &it.0));
     let warning = |root: &Root| Warning {
+        doubts: &[],
         new: counterpart(&root.location),
         message: format!(
             "`{}` was removed from {}, so nothing reads its old data. If it was renamed, compare \
@@ -54,6 +61,7 @@ pub(super) fn of_headers([old, new]: [&Schema; 2]) -> Vec<Warning> {
         };
         let mut warn = |message| {
             all.push(Warning {
+                doubts: &[],
                 new: place.clone(),
                 message,
             });
@@ -110,9 +118,13 @@ pub(super) fn of_enum(schemas: [&Schema; 2], pair: [usize; 2], is_used: bool) ->
         unreachable!("both are enums");
     };
     let mut all = Vec::new();
-    let mut warn = |location: &Location, message| {
+    let mut warn = |location: &Location, doubts: &'static [Direction], message| {
         let new = location.clone();
-        all.push(Warning { new, message });
+        all.push(Warning {
+            new,
+            message,
+            doubts,
+        });
     };
     let (whole, is_protobuf) = (
         &definitions[1].location,
@@ -124,6 +136,7 @@ pub(super) fn of_enum(schemas: [&Schema; 2], pair: [usize; 2], is_used: bool) ->
         match (new.named(name), new.numbered(number)) {
             (Some(moved), _) if moved.number != number && !is_used => warn(
                 &moved.location,
+                Direction::READS,
                 format!(
                     "`{name}` had the number {number}. No field in these files has the enum, but one \
                  elsewhere would misread its old values."
@@ -134,6 +147,7 @@ pub(super) fn of_enum(schemas: [&Schema; 2], pair: [usize; 2], is_used: bool) ->
             (None, Some(heir)) if old.named(&heir.name).is_some_and(|it| it.number == number) => {}
             (None, Some(heir)) => warn(
                 &heir.location,
+                &[],
                 format!(
                     "`{}` has the number of `{name}`, so it counts as a rename. If it means something \
                  else, give it a number that was never used.",
@@ -142,6 +156,7 @@ pub(super) fn of_enum(schemas: [&Schema; 2], pair: [usize; 2], is_used: bool) ->
             ),
             (None, None) if is_protobuf && is_reserved.end(number).is_none() => warn(
                 whole,
+                &[],
                 format!(
                     "`{name}` was removed, but its number is not reserved. Add `reserved {number};`, \
                  so that no later symbol stands for its old values."
@@ -154,6 +169,7 @@ pub(super) fn of_enum(schemas: [&Schema; 2], pair: [usize; 2], is_used: bool) ->
     for symbol in reusers.filter(|it| was_reserved.end(it.number).is_some()) {
         warn(
             &symbol.location,
+            Direction::READS,
             format!(
                 "`{}` has the number {}, which was reserved, so it can stand for the old values of a \
              removed symbol. Give it a number that was never used.",
@@ -167,6 +183,7 @@ pub(super) fn of_enum(schemas: [&Schema; 2], pair: [usize; 2], is_used: bool) ->
         if let Some(freed) = freed.filter(|it| range.contains(it) && new.numbered(*it).is_none()) {
             warn(
                 whole,
+                &[],
                 format!(
                     "The number {freed} is no longer reserved. Restore the reservation, so that no \
                  later symbol stands for the old values of a removed one."
@@ -189,6 +206,7 @@ pub(super) fn of_records(versions: Versions<'_>, pairs: &[[usize; 2]]) -> Vec<Wa
         let [old, new] = [0, 1].map(|side| &schemas[side].definitions[pair[side]]);
         if !names[1].contains(&*old.name) && !old.name.starts_with("google.") {
             all.push(Warning {
+                doubts: &[],
                 new: new.location.clone(),
                 message: format!(
                     "`{}` has become `{}`. An `Any` holds the full name of its type, so neither \
@@ -220,11 +238,20 @@ fn of_fields(versions: Versions<'_>, names: &Names<'_>, pair: [usize; 2]) -> Vec
             let in_json = || renamed_in_json(fields).filter(|_| !versions.checks_json_form);
             let is_checked = old.lenient_utf8 && !new.lenient_utf8;
             let utf8 = || checked_string(fields).filter(|_| is_checked);
-            presence(schemas, fields).or_else(in_json).or_else(utf8)
+            let message = presence(schemas, fields).or_else(in_json).or_else(utf8);
+            message.map(|message| (message, &[][..]))
         };
-        let message = own.or_else(|| replaced_type(schemas, names, fields))?;
+        let replaced = replaced_type(schemas, names, fields);
+        let (message, doubts) = match (own, replaced) {
+            (Some((message, _)), Some(_)) | (None, Some(message)) => (message, Direction::READS),
+            (own, None) => own?,
+        };
         let new = fields[1].location.clone();
-        Some(Warning { new, message })
+        Some(Warning {
+            new,
+            message,
+            doubts,
+        })
     };
     let mut all = Vec::from_iter(old.fields.iter().filter_map(warning));
     if schemas[0].language == Language::Thrift {
@@ -286,6 +313,7 @@ fn union_members(records: [&RecordType; 2], whole: &Location) -> Vec<Warning> {
                 .is_some_and(|it| records[1 - side].numbered(it).is_none())
         };
         all.extend(records[side].fields.iter().filter(is_unknown).map(|member| Warning {
+            doubts: READ_BY[1 - side],
             new: [whole, &member.location][side].clone(),
             message: format!(
                 "The {} union lacks `{}`, so its code reads such a value as a union without a member. \
@@ -331,24 +359,30 @@ fn renamed_in_json([old, new]: [&Field; 2]) -> Option<String> {
     })
 }
 
-fn required_enum(schemas: [&Schema; 2], fields: [&Field; 2]) -> Option<String> {
+fn required_enum(
+    schemas: [&Schema; 2],
+    fields: [&Field; 2],
+) -> Option<(String, &'static [Direction])> {
     let [old, new] = [0, 1].map(|side| {
         let (schema, ty) = (schemas[side], &fields[side].ty);
         enum_type(Typed { schema, ty })
     });
     let enums = [old?, new?];
-    let mut readers = (0..2).filter(|side| fields[*side].presence == Presence::Required);
-    readers.find_map(|side| {
+    let readers = (0..2).filter(|side| fields[*side].presence == Presence::Required);
+    let mut warnings = readers.filter_map(|side| {
         let mut symbols = enums[1 - side].symbols.iter();
         let symbol = symbols.find(|it| enums[side].numbered(it.number).is_none())?;
-        Some(format!(
+        let message = format!(
             "`{}` is required, and {} code lacks its symbol `{}`. Thrift's library for Java fails \
              on such a record.",
             fields[side].name,
             ["old", "new"][side],
             symbol.name
-        ))
-    })
+        );
+        Some((message, READ_BY[side]))
+    });
+    let (message, doubts) = warnings.next()?;
+    Some((message, warnings.next().map_or(doubts, |_| &Direction::ALL)))
 }
 
 /// Two types that both versions have are not one type renamed, even if they have the same fields.

@@ -51,11 +51,12 @@ impl Evolution {
     pub fn objections(&self) -> BTreeSet<Objection> {
         let causes = self.open_causes();
         let causes = causes.iter().filter(|it| self.is_required(it));
-        let warnings = self
+        let denied = self
             .overall
             .warnings
             .iter()
             .filter(|_| self.denies_warnings);
+        let warnings = denied.chain(self.open_doubts());
         let warnings = warnings.map(|it| self.warning(it));
         causes
             .map(|it| self.objection(it))
@@ -74,7 +75,7 @@ impl Evolution {
             .filter(|it| self.required.contains(&it.direction))
             .peekable();
         match harms.peek() {
-            None => Some(true),
+            None => self.open_doubts().next().is_none().then_some(true),
             Some(_) => harms
                 .any(|it| it.verdict != Verdict::Unknown)
                 .then_some(false),

@@ -23,12 +23,12 @@ impl Evolution {
         for line in self.accepted_lines() {
             out += &format!("::notice title=Accepted::{}\n", data(&line));
         }
-        let level = if self.denies_warnings {
-            "error"
-        } else {
-            "warning"
-        };
         for warning in &self.overall.warnings {
+            let level = if self.denies_warnings || self.is_doubt(warning) {
+                "error"
+            } else {
+                "warning"
+            };
             let position = position(self.new_version().source(&warning.new));
             out += &format!(
                 "::{level} {position},title=Schema change::{}\n",

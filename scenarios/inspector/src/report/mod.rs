@@ -9,6 +9,7 @@
 //! advice come from `seedbed-encoding`; this module only orders and presents them.
 
 mod accepted;
+mod doubts;
 mod github;
 mod json;
 mod text;
@@ -171,6 +172,7 @@ impl Evolution {
             matrix.insert((earlier, later), report.forward);
             reports.extend((later == last).then_some(report));
         }
+        doubts::mark_reused_numbers(&versions, &mut reports);
         let mut overall = reports[0].clone();
         for report in &reports[1..] {
             overall.backward = overall.backward.max(report.backward);
@@ -193,9 +195,13 @@ impl Evolution {
         overall
             .warnings
             .order_by(|a, b| warning_key(a).cmp(&warning_key(b)));
-        overall
-            .warnings
-            .dedup_by(|a, b| warning_key(a) == warning_key(b));
+        overall.warnings.dedup_by(|next, kept| {
+            let is_same = warning_key(next) == warning_key(kept);
+            if is_same && !next.doubts.is_empty() && next.doubts != kept.doubts {
+                kept.doubts = &Direction::ALL;
+            }
+            is_same
+        });
         overall.assumptions.order();
         overall.assumptions.dedup();
         let mut listed = BTreeSet::new();
@@ -261,7 +267,7 @@ impl Evolution {
         errors.next().map(Mistake::new)
     }
 
-    /// Returns the number of changes that may be mistakes, although they affect no verdict.
+    /// Returns the number of changes that may be mistakes, although no value shows a harm.
     fn warning_count(&self) -> usize {
         self.overall.warnings.len()
     }
@@ -321,6 +327,13 @@ impl Evolution {
         } else if self.has_denied_warnings() {
             let failure = format!("The check fails because of {warnings} (--deny-warnings).");
             sentences.insert(0, failure);
+        }
+        if self.holds_or_is_accepted().is_none() && self.open_doubts().next().is_some() {
+            sentences.push(
+                "The same bytes may mean something else: see the warnings below. If the change is \
+                 intended, accept it with --accepted FILE --accept REASON."
+                    .to_owned(),
+            );
         }
         if self.holds() == Some(true) && self.warning_count() > 0 {
             sentences.push(format!("But it may do other harm: see {warnings} below."));

@@ -198,7 +198,13 @@ impl Evolution {
         for line in self.accepted_lines() {
             page.end().paragraph(Ink::Bold, "accepted: ", &line);
         }
-        let (new, warnings) = (self.new_version(), &self.overall.warnings);
+        let (new, mut warnings) = (self.new_version(), Vec::from_iter(self.open_doubts()));
+        warnings.extend(
+            self.overall
+                .warnings
+                .iter()
+                .filter(|warning| !self.is_doubt(warning)),
+        );
         let shown = page.layout.limit(DETAILED_MAX);
         for warning in warnings.iter().take(shown) {
             let text = format!(

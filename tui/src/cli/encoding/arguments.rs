@@ -146,7 +146,7 @@ pub(super) struct Evolve {
     /// The verdicts that must be ok; takes a list, such as full,rewrite
     #[arg(long, value_enum, value_delimiter = ',', default_value = "full")]
     pub(super) require: Vec<Requirement>,
-    /// Exit with status 1 if there is a warning, such as a field number that may have been reused
+    /// Exit with status 1 if there is a warning, such as a rename or a number that is not reserved
     #[arg(long)]
     pub(super) deny_warnings: bool,
     /// A file of reviewed findings and warnings, which do not fail the check

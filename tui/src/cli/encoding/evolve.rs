@@ -92,7 +92,9 @@ fn compare(
         }
         let new = old.pop().expect("there are two versions");
         let evolution = Evolution::new(old, new, &options(arguments), &required)?;
-        let evolution = evolution.omitting(&std::mem::take(&mut omitted));
+        let evolution = evolution
+            .doubting_meanings()
+            .omitting(&std::mem::take(&mut omitted));
         evolutions.push(evolution.denying_warnings(arguments.deny_warnings));
     }
     if let Some(file) = &mut accepted {

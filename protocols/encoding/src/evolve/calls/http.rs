@@ -54,6 +54,7 @@ impl<'a> Services<'a> {
                 let message =
                     format!("The server `{url}` is no longer listed, but old clients may call it.");
                 self.warnings.push(Warning {
+                    doubts: &[],
                     new: file.clone(),
                     message,
                 });
@@ -141,6 +142,7 @@ impl<'a> Services<'a> {
             .filter(|it| !is_success(it) && !new.contains_key(*it))
         {
             self.warnings.push(Warning {
+                doubts: &[],
                 new: operations[1].request.location.clone(),
                 message: format!(
                     "`{name}` no longer lists the status {status}, on which old clients may depend."
@@ -177,6 +179,7 @@ impl<'a> Services<'a> {
         for (detail, before) in &old.details {
             if let Some(after) = new.details.get(detail).filter(|it| *it != before) {
                 self.warnings.push(Warning {
+                    doubts: Direction::READS,
                     new: new.location.clone(),
                     message: format!("{detail} in `{name}` was {before} and is {after}. The other version may misread it."),
                 });

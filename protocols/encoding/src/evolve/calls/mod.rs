@@ -89,6 +89,7 @@ impl<'a> Services<'a> {
         if let (Language::Thrift, &[old], &[new]) = (schemas[0].language, &removed[..], &added[..])
         {
             all.warnings.push(Warning {
+                doubts: &[],
                 new: new.location.clone(),
                 message: format!(
                     "`{}` counts as a new name for `{}`. That breaks calls if the server is \
@@ -292,6 +293,7 @@ impl<'a> Services<'a> {
         self.methods_compared += 1;
         for route in methods[0].routes.difference(&methods[1].routes) {
             self.warnings.push(Warning {
+                doubts: &[],
                 new: methods[1].location.clone(),
                 message: format!(
                     "`{}` no longer has `{route}` in `google.api.http`, so the calls of old HTTP \

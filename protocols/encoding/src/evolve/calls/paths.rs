@@ -3,6 +3,7 @@
 
 use seedbed_ordered::{SortedMap, SortedSet};
 
+use crate::evolve::Direction;
 use crate::evolve::Warning;
 use crate::json_schema::openapi::Operation;
 use crate::json_schema::{Fit, Shape, Side, ValueType};
@@ -24,6 +25,7 @@ pub(super) fn shadows(old: &Schema, kept: &[&Operation], added: &[&Operation]) -
             let hidden = by_segments.get(&Vec::from_iter(literal));
             if let Some(hidden) = hidden.filter(|it| accepts(old, it, &own)) {
                 warnings.push(Warning {
+                    doubts: &[Direction::Backward],
                     new: operation.request.location.clone(),
                     message: format!(
                         "`{}` is new, and takes the calls of `{}` that have the same path.",

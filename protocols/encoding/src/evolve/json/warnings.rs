@@ -79,6 +79,7 @@ pub(in crate::evolve) fn warnings(versions: Versions<'_>, roots: &[Pair<'_>]) ->
         }
         if seen.len() > PLACES_PER_SUBSCHEMA * size {
             warnings.extend(new.first().map(|it| Warning {
+                doubts: &[],
                 new: it.location().clone(),
                 message: format!(
                     "The subschemas combine in too many ways, so `{name}` and further places were \
@@ -151,6 +152,7 @@ fn removed([old, new]: &Parts<'_>, object: &str, name: &str) -> Option<Warning> 
         .rfind(|it| !it.properties.is_empty())
         .or(new.first())?;
     old.iter().any(|it| it.properties.contains_key(name)).then(|| Warning {
+        doubts: &[],
         new: place.location().clone(),
         message: format!(
             "`{name}` was removed from `{object}`, so readers with the new schema do not use it, and \
@@ -187,6 +189,7 @@ fn claimed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
         .map(|it| (it, names(it)))
         .find(|it| !it.1.is_empty())?;
     Some(Warning {
+        doubts: &[],
         new: place.location().clone(),
         message: format!(
             "`{object}` had `additionalProperties: true`, and now restricts {}. Check that no old \
@@ -205,6 +208,7 @@ fn closed([old, new]: &Parts<'_>, object: &str) -> Option<Warning> {
     let was_open =
         old.iter().any(|it| it.allows(ValueType::Object)) && !old.iter().any(|it| is_closed(&it));
     was_open.then(|| Warning {
+        doubts: &[],
         new: place.location().clone(),
         message: format!(
             "`{object}` now rejects the properties that it does not declare. Check that no old \
@@ -233,6 +237,7 @@ fn changed_default(parts: &Parts<'_>, name: &str) -> Option<Warning> {
     let [before, after] = [before, after.map(|it| it.0)]
         .map(|it| it.map_or("no default".into(), |it| format!("the default `{it}`")));
     Some(Warning {
+        doubts: Direction::READS,
         new: place.location().clone(),
         message: format!(
             "`{name}` had {before} and now has {after}, so a missing value may mean something else."
@@ -245,6 +250,7 @@ fn newly_described([old, new]: &Parts<'_>, name: &str) -> Option<Warning> {
     let place = new.iter().find(|it| !it.properties.is_empty())?;
     let objects = Vec::from_iter(old.iter().filter(|it| it.allows(ValueType::Object)));
     (!objects.is_empty() && !objects.iter().any(|it| it.has_structure())).then(|| Warning {
+        doubts: &[],
         new: place.location().clone(),
         message: format!(
             "The old schema does not describe the properties of `{name}`, and the new one does. \
@@ -262,9 +268,13 @@ fn annotations(parts: &Parts<'_>, name: &str) -> Vec<Warning> {
                 .filter(|it| !it.is_empty())
                 .unwrap_or("not stated".into())
         });
+        // A first `format` describes the values, whereas another one gives them a new meaning.
+        let is_stated = |side: usize| parts[side].iter().any(|part| get(&part.limits).is_some());
+        let is_replaced = *keyword == "format" && is_stated(0) && is_stated(1);
         let place = parts[1].iter().find(|it| get(&it.limits).is_some());
         let place = place.or(parts[1].first()).filter(|_| old != new)?;
         Some(Warning {
+            doubts: if is_replaced { Direction::READS } else { &[] },
             new: place.location().clone(),
             message: format!("The {keyword} of `{name}` was {old} and is {new}. {effect}"),
         })
