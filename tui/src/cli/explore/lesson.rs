@@ -107,10 +107,7 @@ pub(in crate::cli) fn print_lesson(
                 "The text of screen {} does not fit at this size.",
                 number + 1
             ));
-            // Without the flag, this is a warning, because released scripts rely on status 0.
-            if options.changes {
-                exit = Exit::NotAsExpected;
-            }
+            exit = Exit::NotAsExpected;
         }
         let screen = canvas::to_text(&draw::screen(&host.model));
         print(&(String::from_iter(screen.lines().flat_map(|it| [it.trim_end(), "\n"])) + "\n"))?;
