@@ -20,6 +20,7 @@
 //! | `why` | incidents are located at the moment when things went wrong, and their explanations name the right events |
 //! | `architecture` | the boundaries between crates are respected, and anything documented as absent really is absent |
 //! | `setting_hunts` | under random settings and faults, acknowledgements and transactions keep their promises |
+//! | `verdicts` | random scenarios and hunts of the catalog end without a panic, and a flood is stopped |
 //! | `cures`, `harm_to_keys` | reports find cures without suggestions, and leave unpromised harm undecided |
 //! | `swarm` | the protocol keeps its guarantees for any randomly generated cluster, workload and faults |
 //! | `promises` | each replication mode keeps its guarantees within its fault budget, but not beyond it |

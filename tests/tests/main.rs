@@ -50,6 +50,7 @@ mod time_travel;
 mod transactions;
 mod unreachable_replicas;
 mod users_names;
+mod verdicts;
 mod views;
 mod why;
 mod why_causes;

@@ -33,6 +33,7 @@ use super::judgement::{final_findings, judge};
 use super::labels::NodeLabels;
 use super::leadership::Leadership;
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
+use super::limits::Flood;
 use super::milestones::MilestoneLog;
 use super::narration::user_name;
 use super::plan::Plan;
@@ -95,6 +96,8 @@ pub(super) struct Core {
     pub(super) clues: Option<Arc<dyn Any + Send + Sync>>,
     /// The support for the checks, beyond what the history shows, once the run has finished.
     pub(super) support: Vec<(&'static str, Support)>,
+    /// The last steps of the run, once it exceeds a limit.
+    pub(super) flood: Option<Flood>,
     audit: Audit,
     pub(super) milestones: MilestoneLog,
     /// The events in the replicas' engines. Stored only if the whole trace is kept.
@@ -167,6 +170,7 @@ impl Core {
             apart: ApartLog::default(),
             clues: None,
             support: Vec::new(),
+            flood: None,
             audit: Audit::new(plan),
             milestones: MilestoneLog::default(),
             engine_events: EngineEvents::new(plan.replica_count()),
@@ -228,6 +232,7 @@ impl Core {
             } else if self.lifecycle.phase == Phase::Settling && self.has_settled(plan) {
                 self.end(plan, Ending::Settled);
             }
+            self.enforce_limits(plan, log);
             return true;
         }
         false
@@ -620,10 +625,16 @@ impl Core {
         final_state(plan, &self.lifecycle, contents, placement)
     }
 
-    pub(super) fn end(&mut self, plan: &Plan, ending: Ending) {
+    /// Ends the operations that are still open.
+    pub(super) fn close_history(&mut self) {
         let (now, last) = (self.cluster.now(), EventId(self.cluster.trace().count()));
         self.lifecycle.history.close(now, last, "end-of-run");
         self.lifecycle.open.clear();
+    }
+
+    pub(super) fn end(&mut self, plan: &Plan, ending: Ending) {
+        let now = self.cluster.now();
+        self.close_history();
         let awaits_repair = matches!(ending, Ending::AwaitingRepair(_));
         self.lifecycle.phase = Phase::Over(ending);
         let mut support = self.finish_invariants(plan);
@@ -645,7 +656,10 @@ impl Core {
         let mut state = self.final_state(plan);
         let replicates_keys = plan.descriptor.replicates_keys;
         if replicates_keys && (state.unsettled.is_none() || awaits_repair) {
-            state.probes = Some(probe(plan, &*self.cluster));
+            match probe(plan, &*self.cluster) {
+                Ok(probes) => state.probes = Some(probes),
+                Err(excess) => return self.stop(plan, &Flood::new(excess, 0)),
+            }
         }
         // If the run is being viewed interactively, explain its violations now. Otherwise, explain
         // them when the report is requested.

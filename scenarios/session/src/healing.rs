@@ -7,6 +7,7 @@ use seedbed_sim::{Fault, InFlight, NodeId};
 
 use super::control::ClusterControl;
 use super::lifecycle::HostControl;
+use super::limits::excess;
 use super::plan::Plan;
 use super::rest::{are_at_rest, busy};
 
@@ -21,6 +22,9 @@ pub(super) fn heal(plan: &Plan, fork: &mut dyn Cluster, to_restart: &SortedSet<N
         let rest = |id| fork.process(id).map(Inspect::rest);
         if are_at_rest(plan.groups(), rest) && busy(plan, rest).is_none() {
             return true;
+        }
+        if excess(plan, fork).is_some() {
+            return false;
         }
         if !fork.step(until, &mut log()) || fork.time_stands_still() {
             // Replicas that differ but have no work left stay as they are.
@@ -48,6 +52,7 @@ pub(super) fn heal_in_isolation(plan: &Plan, fork: &mut dyn Cluster, nodes: &[No
     while !are_at_rest([&nodes], |id| fork.process(id).map(Inspect::rest))
         && fork.step(until, &mut log())
         && !fork.time_stands_still()
+        && excess(plan, fork).is_none()
     {}
 }
 

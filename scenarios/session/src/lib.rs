@@ -47,6 +47,7 @@ pub(crate) mod labels;
 mod latent_damage;
 mod leadership;
 mod lifecycle;
+mod limits;
 mod milestones;
 mod narration;
 mod operations;

@@ -63,13 +63,17 @@ pub(super) enum Ending {
     Panicked(Panic),
     /// A node ended the run.
     Aborted(Abort),
+    /// The run exceeded one of its limits. The string gives the limit and the cause.
+    OverLimit(String),
 }
 
 impl fmt::Display for Ending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Settled => f.write_str("healed and settled"),
-            Self::Unsettled(why) | Self::AwaitingRepair(why) => f.write_str(why),
+            Self::Unsettled(why) | Self::AwaitingRepair(why) | Self::OverLimit(why) => {
+                f.write_str(why)
+            }
             Self::TimeStandsStill => {
                 f.write_str("time is not advancing: a million events happened at one instant")
             }
@@ -194,7 +198,10 @@ impl Lifecycle {
         let ending = self.ending()?;
         let is_so = matches!(
             ending,
-            Ending::TimeStandsStill | Ending::Panicked(_) | Ending::Aborted(_)
+            Ending::TimeStandsStill
+                | Ending::Panicked(_)
+                | Ending::Aborted(_)
+                | Ending::OverLimit(_)
         );
         is_so.then(|| ending.to_string())
     }
@@ -215,6 +222,10 @@ impl Lifecycle {
             by_load.push((SessionId(load.clients.start as u32), missing.min(total)));
         }
         NeverBegun { total, by_load }
+    }
+
+    pub(super) fn is_over_limit(&self) -> bool {
+        matches!(self.ending(), Some(Ending::OverLimit(_)))
     }
 
     pub(super) fn has_panicked(&self) -> bool {

@@ -4,21 +4,26 @@
 use seedbed_checkers::checkers::{PROBES_MAX, Probe};
 use seedbed_model::cluster::{Cluster, ProbeAccess, ProbeCall, StepLog};
 use seedbed_ordered::SortedMap;
-use seedbed_sim::{Outcome, PathKey, Span};
+use seedbed_sim::{Instant, Outcome, PathKey, Span};
 
+use super::limits::{Excess, excess};
 use super::plan::Plan;
 
 /// Makes each client write its own key and then read it, on a fork of a finished run. A request is
 /// repeated until it succeeds or the scenario's settling time ends, because links may lose
-/// messages.
-pub(super) fn probe(plan: &Plan, cluster: &dyn Cluster) -> Vec<Probe> {
+/// messages. Fails if the fork exceeds a limit.
+pub(super) fn probe(plan: &Plan, cluster: &dyn Cluster) -> Result<Vec<Probe>, Excess> {
     let mut fork = cluster.fork_untraced();
-    let mut probes = probe_all(plan, &mut *fork, ProbeAccess::Write);
-    probes.extend(probe_all(plan, &mut *fork, ProbeAccess::Read));
-    probes
+    let mut probes = probe_all(plan, &mut *fork, ProbeAccess::Write)?;
+    probes.extend(probe_all(plan, &mut *fork, ProbeAccess::Read)?);
+    Ok(probes)
 }
 
-fn probe_all(plan: &Plan, cluster: &mut dyn Cluster, access: ProbeAccess) -> Vec<Probe> {
+fn probe_all(
+    plan: &Plan,
+    cluster: &mut dyn Cluster,
+    access: ProbeAccess,
+) -> Result<Vec<Probe>, Excess> {
     let asked = match access {
         ProbeAccess::Write => "a write",
         ProbeAccess::Read => "a read",
@@ -57,8 +62,8 @@ fn probe_all(plan: &Plan, cluster: &mut dyn Cluster, access: ProbeAccess) -> Vec
             };
             waiting.insert(cluster.probe(call, &mut log), index);
         }
-        while log.answers.len() < waiting.len() && cluster.step(until, &mut log) {}
-        for answer in log.answers {
+        while log.answers.len() < waiting.len() && step(plan, cluster, until, &mut log)? {}
+        for answer in log.answers.drain(..) {
             let Some(index) = waiting.get(&answer.request) else {
                 continue;
             };
@@ -76,7 +81,19 @@ fn probe_all(plan: &Plan, cluster: &mut dyn Cluster, access: ProbeAccess) -> Vec
         if is_done || next > until {
             break;
         }
-        cluster.run_until(next, &mut StepLog::default());
+        while step(plan, cluster, next, &mut log)? {}
+        cluster.advance_to(next);
     }
-    probes
+    Ok(probes)
+}
+
+/// Takes a step if one is due by `until`.
+fn step(
+    plan: &Plan,
+    cluster: &mut dyn Cluster,
+    until: Instant,
+    log: &mut StepLog,
+) -> Result<bool, Excess> {
+    log.touched.clear();
+    excess(plan, cluster).map_or_else(|| Ok(cluster.step(until, log)), Err)
 }

@@ -71,7 +71,7 @@ pub(super) fn facts(
     warnings.extend(
         lifecycle
             .broke_off()
-            .filter(|_| !lifecycle.has_program_error()),
+            .filter(|_| !lifecycle.has_program_error() && !lifecycle.is_over_limit()),
     );
     RunFacts {
         scenario: plan.name.clone(),

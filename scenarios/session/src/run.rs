@@ -466,6 +466,9 @@ impl Session for Run {
     }
 
     fn incidents(&self) -> Vec<Arc<IncidentView>> {
+        if self.core.lifecycle.is_over_limit() {
+            return Vec::new();
+        }
         incidents(&self.plan.scenario, self)
     }
 

@@ -3,7 +3,6 @@
 use std::any::Any;
 
 use seedbed_hosts::Nodes;
-use seedbed_model::cluster::Abort;
 use seedbed_model::families::Harness;
 use seedbed_model::file::model::{Scenario, TimedFault, When};
 use seedbed_ordered::SortedSet;
@@ -15,12 +14,8 @@ use super::Session;
 pub use super::driver::Bursts;
 use super::driver::Planned;
 use super::faults::FaultEntry;
-use super::lifecycle::Ending;
 use super::plan::Plan;
 use super::run::Run;
-
-/// The number of steps after which a hunted run is cut short.
-const STEPS_MAX: u64 = 5_000_000;
 
 /// A finished run against an adversary.
 pub struct Hunted {
@@ -32,6 +27,7 @@ pub struct Hunted {
     pub faults: u64,
     /// The kinds of message and note that occurred.
     pub kinds: SortedSet<&'static str>,
+    /// Whether the run was stopped at a limit.
     pub is_cut_short: bool,
 }
 
@@ -82,11 +78,8 @@ pub fn hunt(
             .choose_fates(rules.starting_at(begin));
     }
     let (mut heard, mut moves, mut kinds) = (Vec::new(), Vec::new(), SortedSet::new());
-    let mut triggered = Triggered {
-        first: run.core_mut().1.lifecycle.faults.len(),
-        strikes: Vec::new(),
-    };
-    while run.position() < STEPS_MAX && run.step_hearing(&mut heard) {
+    let mut triggered = Triggered::default();
+    while run.step_hearing(&mut heard) {
         for Heard { record, kind, .. } in heard.drain(..) {
             if matches!(record.kind, RecordKind::Send | RecordKind::Note) {
                 kinds.insert(kind.0);
@@ -120,16 +113,8 @@ pub fn hunt(
             }
         }
     }
-    let (plan, core) = run.core_mut();
-    let is_cut_short = !core.is_over();
-    if is_cut_short {
-        core.end(
-            plan,
-            Ending::Aborted(Abort::CannotRun(
-                "it was cut short after five million steps".to_owned(),
-            )),
-        );
-    }
+    let core = run.core_mut().1;
+    let is_cut_short = core.lifecycle.is_over_limit();
     let fates = core.cluster.chosen_fates();
     let fired = core
         .lifecycle
@@ -160,20 +145,17 @@ fn first_request(run: &mut Run) -> Instant {
 }
 
 /// The faults that an adversary has added to a run.
+#[derive(Default)]
 struct Triggered {
-    /// The index of the first among all faults of the run.
-    first: usize,
+    /// The index of each among all faults of the run. Nodes add faults too, by switching others off.
+    indexes: Vec<usize>,
     strikes: Vec<Strike>,
 }
 
 impl Triggered {
     fn add(&mut self, run: &mut Run, strike: Strike) {
         let (number, faults) = (self.strikes.len(), &mut run.core_mut().1.lifecycle.faults);
-        assert_eq!(
-            faults.len(),
-            self.first + number,
-            "only the adversary adds faults"
-        );
+        self.indexes.push(faults.len());
         faults.push(FaultEntry {
             id: None,
             active: false,
@@ -183,7 +165,7 @@ impl Triggered {
             run,
             strike.at,
             2 * number,
-            Planned::FaultBegins(self.first + number),
+            Planned::FaultBegins(self.indexes[number]),
         );
         self.plan_end(run, number, strike.until);
         self.strikes.push(strike);
@@ -204,7 +186,7 @@ impl Triggered {
             run,
             at,
             2 * number + 1,
-            Planned::FaultEnds(self.first + number),
+            Planned::FaultEnds(self.indexes[number]),
         );
     }
 }

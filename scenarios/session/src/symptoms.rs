@@ -22,7 +22,7 @@ const OUTAGE_MIN: Span = Span::from_millis(100);
 const KEYS_MAX: usize = 3;
 
 pub(super) fn symptoms(plan: &Plan, core: &Core, run: &dyn Session) -> Vec<Arc<IncidentView>> {
-    if plan.trace != TraceLevel::Full || !core.is_over() {
+    if plan.trace != TraceLevel::Full || !core.is_over() || core.lifecycle.is_over_limit() {
         return Vec::new();
     }
     let history = &core.lifecycle.history;

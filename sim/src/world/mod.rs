@@ -370,6 +370,14 @@ impl<P: Process> World<P> {
         self.events_at_this_instant > EVENTS_AT_ONE_INSTANT_MAX
     }
 
+    /// Returns the number of events that the world holds in memory for later: messages in flight,
+    /// timers and the contents of inboxes.
+    pub fn pending_count(&self) -> usize {
+        let of_node = |node: &Node<P>| node.inbox.len() + node.timers.len();
+        let at_nodes: usize = self.nodes.iter().map(of_node).sum();
+        self.queue.len() + self.held.len() + self.lost.len() + at_nodes
+    }
+
     /// Handles the earliest queued event. Returns `false` if none is due by `until`.
     #[inline]
     fn step_once(&mut self, until: Instant, observer: &mut impl Observer<P>) -> bool {

@@ -175,6 +175,11 @@ impl<T> Queue<T> {
         slot
     }
 
+    /// Returns the number of occupied slots, including those whose items were removed early.
+    pub(super) fn len(&self) -> usize {
+        self.items.len() - self.free.len()
+    }
+
     /// Returns the time at which the next item is due.
     #[inline]
     pub(super) fn next_at(&self) -> Option<Instant> {

@@ -54,6 +54,10 @@ impl<T> Timers<T> {
         }
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.listed.len() + self.overflow.len()
+    }
+
     pub(super) fn get(&self, handle: TimerHandle) -> Option<&PendingTimer<T>> {
         match self.position(handle) {
             Some(index) => Some(&self.listed[index].1),

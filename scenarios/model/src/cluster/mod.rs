@@ -86,11 +86,11 @@ pub trait Cluster: Send + Sync {
     // Stepping.
 
     fn step(&mut self, until: Instant, log: &mut StepLog) -> bool;
-    fn run_until(&mut self, until: Instant, log: &mut StepLog);
     fn advance_to(&mut self, until: Instant);
     fn now(&self) -> Instant;
     fn next_event_at(&self) -> Option<Instant>;
     fn time_stands_still(&self) -> bool;
+    fn pending_count(&self) -> usize;
 
     // Invoking operations.
 

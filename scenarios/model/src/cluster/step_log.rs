@@ -36,6 +36,10 @@ pub struct StepLog {
     pub violations: Vec<(&'static str, String)>,
     /// The kinds of the latest event and of its datum.
     pub latest: Option<(RecordKind, Kind)>,
+    /// The kind of the latest message that was sent.
+    pub sent: Option<Kind>,
+    /// The kind of the latest timer that fired.
+    pub timer: Option<Kind>,
     /// The nodes that stopped themselves.
     pub halted: Vec<(Instant, NodeId)>,
     /// Additional details about the events, collected only in runs that keep the full trace.
@@ -89,8 +93,11 @@ impl StepLog {
             self.touched.push(record.node);
         }
         self.latest = Some((record.kind, kind));
-        if record.kind == RecordKind::Halt {
-            self.halted.push((record.at, record.node));
+        match record.kind {
+            RecordKind::Send => self.sent = Some(kind),
+            RecordKind::Timer => self.timer = Some(kind),
+            RecordKind::Halt => self.halted.push((record.at, record.node)),
+            _ => {}
         }
         // The session already knows about the faults that it injected.
         self.has_switched |= matches!(record.kind, RecordKind::Fault | RecordKind::Lift)

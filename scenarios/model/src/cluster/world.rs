@@ -149,6 +149,7 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
         fn now() -> Instant;
         fn next_event_at() -> Option<Instant>;
         fn time_stands_still() -> bool;
+        fn pending_count() -> usize;
         fn trace() -> &Trace;
         fn faults() -> &[ActiveFault];
         fn effects() -> Effects;
@@ -218,11 +219,6 @@ impl<P: Hosted> Cluster for WorldCluster<P> {
             log.samples.push((name, node, amount));
         }
         has_stepped
-    }
-
-    fn run_until(&mut self, until: Instant, log: &mut StepLog) {
-        let (world, mut observer) = self.observed(log);
-        world.run_until(until, &mut observer);
     }
 
     fn advance_to(&mut self, until: Instant) {

@@ -54,6 +54,7 @@ pub mod mechanisms;
 mod milestones;
 pub(crate) mod starters;
 pub mod statements;
+pub mod timers;
 pub(crate) mod unused;
 mod wiring;
 pub mod words;

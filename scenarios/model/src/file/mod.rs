@@ -8,9 +8,8 @@
 //! The reader validates the TOML tree directly, by requesting the fields of each table, so all
 //! errors are reported together and with their positions. A parsed [`Scenario`] is always valid.
 //! Every name exists, every number is within the range that the simulator supports, and every list
-//! and size is limited by the constants below, so reading a file always terminates. The limits do
-//! not make every run small, however. A thousand replicas under the heaviest load can exhaust a
-//! machine's resources.
+//! and size is limited by the constants below, so reading a file always terminates. The size of a run
+//! has [limits](model::Limits) of its own.
 //!
 //! ```toml
 //! schema = 1

@@ -55,6 +55,8 @@ pub struct Scenario {
     /// The time limit for healing and settling. If it is exceeded, convergence is reported as not
     /// checked.
     pub settle: Span,
+    /// The size at which a run is stopped.
+    pub limits: Limits,
     /// The cluster's configuration.
     pub cluster: Cluster,
     /// The replicas, of which there is at least one. `replicas[i]` is `NodeId(i)`.
@@ -86,6 +88,24 @@ pub struct Scenario {
     pub bounds: Vec<Bound>,
 }
 
+/// The size at which a run is stopped as undecided.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Limits {
+    /// The number of events in the whole run.
+    pub events_max: u64,
+    /// The number of events that wait at one time, which bounds the memory that they take.
+    pub pending_max: u64,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            events_max: 200_000_000,
+            pending_max: 1_000_000,
+        }
+    }
+}
+
 impl Scenario {
     /// Creates an empty scenario for `cluster` that lasts a century.
     #[doc(hidden)]
@@ -99,6 +119,7 @@ impl Scenario {
             suggestions: Vec::new(),
             duration: Span::from_secs(100 * 365 * 86_400),
             settle: Span::ZERO,
+            limits: Limits::default(),
             cluster,
             replicas: Vec::new(),
             services: Vec::new(),

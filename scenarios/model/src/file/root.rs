@@ -3,6 +3,7 @@
 use seedbed_sim::{Seed, Span};
 
 use super::fields::{Pass, Scope, Shape, fields, form};
+use super::model::Limits;
 use super::names::Names;
 use super::presentation::{self, Presentation};
 use super::reader::Table;
@@ -14,6 +15,9 @@ use super::{
 };
 use crate::families::auxiliary;
 
+/// The highest `pending_max`. The world's queue holds 16 million events.
+const PENDING_MAX: u64 = 15_000_000;
+
 /// The values at the top level of a file.
 #[derive(Default)]
 pub(super) struct Head {
@@ -23,6 +27,7 @@ pub(super) struct Head {
     pub(super) try_next: String,
     pub(super) duration: Span,
     pub(super) settle: Option<Span>,
+    pub(super) limits: Limits,
     pub(super) seed: Option<Seed>,
     pub(super) presentation: Presentation,
 }
@@ -49,6 +54,7 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
     if version != SCHEMA || pass.has("schema") && !pass.is_complete() {
         return false;
     }
+    let limits = Limits::default();
     let prose =
         |field| form::sentence(TEXT_BYTES_MAX).written_by(move |it| Some(text::long(field, it)));
     fields!(pass, "scenario" {
@@ -86,6 +92,10 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
         /// new operation starts. Without it, a system of services may [wait
         /// longer](services.md#checks-and-measures).
         settle: form::duration().optional() => head.settle, default: "`\"10s\"`";
+        /// The number of events at which a run is [stopped as undecided](scenario.md#limits).
+        events_max: form::integer(1..=i64::MAX as u64).or(limits.events_max) => head.limits.events_max;
+        /// The number of messages and timers that may wait at one time. This limits a run's memory.
+        pending_max: form::integer(1..=PENDING_MAX).or(limits.pending_max) => head.limits.pending_max;
         /// The seed of a single run, unless `--seed` gives another. Sweeps and comparisons use
         /// their own seeds. Quote a seed of 2⁶³ or more.
         seed: seed::seed().optional() => head.seed, default: "`1`", values: "integer";
@@ -179,6 +189,7 @@ pub(super) fn read(
         try_next: head.try_next,
         duration: head.duration,
         settle: head.settle.unwrap_or(SETTLE_DEFAULT),
+        limits: head.limits,
         suggestions: suggestions::read(root),
         switchovers: switchover::read_switchovers(root, scope, &services),
         network: network::read(root, &names),

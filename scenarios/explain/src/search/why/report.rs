@@ -3,7 +3,7 @@
 use seedbed_checkers::checkers::{self, Terms};
 use seedbed_model::file::model::{Expectation, ExpectedVerdict, Scenario};
 use seedbed_model::file::{self, Protocols};
-use seedbed_report::{Diagnosis, NarratedReport, Report};
+use seedbed_report::{Diagnosis, NarratedReport, RUNS_TO_ITS_END, Report};
 use seedbed_session::evidence::Recording;
 use seedbed_session::{Keep, NO_SELF_STOP, Session};
 use seedbed_sim::{Seed, Span};
@@ -71,6 +71,11 @@ pub fn explain_file(
     open: &dyn Fn() -> Box<dyn Session>,
     lab_command: &str,
 ) {
+    // A run that was stopped without a violation has nothing to explain, and would be slow to repeat.
+    let is_stopped = (report.expectations.iter()).any(|fact| fact.expect == RUNS_TO_ITS_END);
+    if is_stopped && report.check_counts().violated == 0 {
+        return;
+    }
     let file = File {
         report,
         scenario,

@@ -121,6 +121,7 @@ pub fn has_same_configuration(a: &Scenario, b: &Scenario) -> bool {
 fn has_same_timeline(a: &Scenario, b: &Scenario) -> bool {
     a.duration == b.duration
         && a.settle == b.settle
+        && a.limits == b.limits
         && a.steps == b.steps
         && a.loads == b.loads
         && a.switchovers == b.switchovers

@@ -366,6 +366,13 @@ impl Draw {
             },
             suggestions: Vec::new(),
             duration,
+            limits: self.one_of(&[
+                crate::file::model::Limits::default(),
+                crate::file::model::Limits {
+                    events_max: 7,
+                    pending_max: 9,
+                },
+            ]),
             settle: self.one_of(&[Span::from_secs(10), Span::ZERO, Span::from_millis(7)]),
             cluster: Cluster {
                 protocol: Protocol::SingleLeader(SingleLeader {

@@ -144,6 +144,7 @@ impl<'a> Writer<'a> {
             try_next: scenario.try_next.clone(),
             duration: scenario.duration,
             settle: states_settle.then_some(scenario.settle),
+            limits: scenario.limits,
             seed,
         };
         Table::root()
