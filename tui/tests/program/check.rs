@@ -186,7 +186,7 @@ fn the_initial_value_and_what_null_says_decide() {
     for (arguments, expected) in [
         (&["null.jsonl"][..], 0),
         (&["null.jsonl", "--initial", "7"], 1),
-        (&["null.jsonl", "--initial", "7", "--null-read", "any"], 0),
+        (&["null.jsonl", "--initial", "7", "--null-read", "any"], 3),
         (&["seven.jsonl"], 1),
         (&["seven.jsonl", "--initial", "7"], 0),
         (&["seven.jsonl", "--initial", "\"7\""], 1),
@@ -224,6 +224,11 @@ fn a_verdict_that_depends_on_a_read_of_nil_is_undecided_in_edn() {
     }
     assert!(text(&bench.ends("h.edn", 3).stdout).contains("(see line 4)"));
     bench.ends("h.edn --null-read any", 0);
+    bench.put(
+        "twice.edn",
+        &(history.to_owned() + &read("1") + &read("nil")),
+    );
+    bench.ends("twice.edn --null-read any --guarantee ladder", 0);
     bench.ends("h.edn --null-read initial", 1);
 
     // A read of nil before the write is legal either way, and a wrong value is wrong either way.

@@ -26,14 +26,18 @@ use crate::history::{Function, History, HistoryEvent, OperationId, Place, Source
 use super::deletes::{AbsentRead, Deletes};
 use super::per_session::PerSession;
 use super::story::{left_behind, object, quote, tell, user};
-use super::{OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
+use super::{NullRead, OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
 
 /// See the [module](self).
 ///
 /// # Errors
 /// Never returns an error. Unsupported input gives no verdict.
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
-    Ok(ladder::judge(Box::new(MonotonicReads::default()), question))
+    let checker = MonotonicReads {
+        ignores_null: question.setting.null_read == NullRead::Any,
+        ..MonotonicReads::default()
+    };
+    Ok(ladder::judge(Box::new(checker), question))
 }
 
 /// See the [module](self).
@@ -44,6 +48,8 @@ pub(super) struct MonotonicReads {
     /// the last-invoked write that its session had seen when the read began.
     open_reads: SortedMap<OperationId, Sighting>,
     deletes: Deletes,
+    /// Whether a read of null says nothing about its key.
+    ignores_null: bool,
 }
 
 /// A write, and the session's first read that returned its value.
@@ -119,7 +125,9 @@ impl MonotonicReads {
             self.seen_by(history, id).open_reads -= 1;
         }
         match (history.source(id), floor) {
-            (Some(Source::Absent), Some(floor)) => self.on_absent(history, id, floor, found),
+            (Some(Source::Absent), Some(floor)) if !self.ignores_null => {
+                self.on_absent(history, id, floor, found)
+            }
             (Some(Source::Write(write)), floor) => {
                 let sighting = Sighting { write, read: id };
                 self.on_value(history, sighting, floor, found);

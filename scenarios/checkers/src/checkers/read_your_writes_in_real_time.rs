@@ -26,14 +26,14 @@ use crate::history::{
 use super::deletes::{AbsentRead, Deletes};
 use super::per_session::PerSession;
 use super::story::{between, object, quote_option, quote_update, tell, their_own, user};
-use super::{OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
+use super::{NullRead, OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
 
 /// See the [module](self).
 ///
 /// # Errors
 /// Never returns an error. Unsupported input gives no verdict.
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
-    Ok(ladder::judge(Box::new(ReadYourWrites::default()), question))
+    Ok(judge(ReadYourWrites::default(), question))
 }
 
 /// Checks the guarantee across all of each user's sessions.
@@ -41,8 +41,12 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 /// # Errors
 /// Never returns an error, like [`check`].
 pub(super) fn check_across_devices(question: &Question<'_>) -> Result<Ruling, Unsupported> {
-    let checker = ReadYourWrites::across_devices();
-    Ok(ladder::judge(Box::new(checker), question))
+    Ok(judge(ReadYourWrites::across_devices(), question))
+}
+
+fn judge(mut checker: ReadYourWrites, question: &Question<'_>) -> Ruling {
+    checker.ignores_null = question.setting.null_read == NullRead::Any;
+    ladder::judge(Box::new(checker), question)
 }
 
 /// The scope within which updates must be visible to their author.
@@ -67,6 +71,8 @@ pub(super) struct ReadYourWrites {
     /// The reads in progress, each with the update that it must see.
     open_reads: SortedMap<OperationId, OperationId>,
     deletes: Deletes,
+    /// Whether a read of null says nothing about its key.
+    ignores_null: bool,
 }
 
 impl OnlineChecker for ReadYourWrites {
@@ -162,6 +168,7 @@ impl ReadYourWrites {
             return;
         };
         match history.source(id) {
+            Some(Source::Absent) if self.ignores_null => {}
             Some(Source::Absent) => {
                 let absent = AbsentRead {
                     read: id,
