@@ -709,10 +709,14 @@ fn a_lesson_about_an_unknown_setting_is_reported() {
 #[test]
 fn a_lesson_whose_text_does_not_fit_fails() {
     let bench = Bench::new();
-    let says = "She looks at the page again. ".repeat(6);
+    let says = "She looks at the page again. ".repeat(10);
     let lesson = format!("answer = \"No.\"\nmoment = [{{ step = 2, says = \"{says}\" }}]");
     bench.put("my.lesson", &lesson);
     bench.ends("lesson ddia/5-3 --from my.lesson --size 200x50", 0);
-    let told = text(&bench.ends("lesson ddia/5-3 --from my.lesson", 1).stderr);
+    let told = text(
+        &bench
+            .ends("lesson ddia/5-3 --from my.lesson --size 60x20", 1)
+            .stderr,
+    );
     assert!(told.contains("does not fit at this size"), "{told}");
 }

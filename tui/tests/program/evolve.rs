@@ -189,7 +189,7 @@ fn bytes_that_may_mean_something_else_are_unknown_until_accepted() {
         assert!(report.starts_with("It is not known"), "{report}");
         assert!(!report.contains("is safe"), "{report}");
         let json = bench.ends(&format!("{check} --format json"), 3).stdout;
-        let json: serde_json::Value = serde_json::from_slice(&json).unwrap();
+        let json: Value = serde_json::from_slice(&json).unwrap();
         assert_eq!(
             [&json["holds"], &json["passes"]],
             [&json!(null), &json!(false)]
