@@ -11,7 +11,7 @@ use super::claims::{Claims, Finding};
 pub enum Replay {
     /// Every check that counts in a hunt held.
     Passed,
-    /// Such a check has no verdict.
+    /// Such a check has no verdict, or another is undecided.
     Undecided,
     /// Such a check was violated.
     Failed(Box<Finding>),
@@ -24,7 +24,9 @@ impl Replay {
         let claims = Claims::of(scenario, seed);
         if let Some(finding) = claims.finding(&report, scenario.clone()) {
             Self::Failed(Box::new(finding))
-        } else if (report.verdicts.iter()).any(|verdict| claims.is_undecided(verdict)) {
+        } else if (report.verdicts.iter())
+            .any(|verdict| verdict.undecided || claims.is_undecided(verdict))
+        {
             Self::Undecided
         } else {
             Self::Passed

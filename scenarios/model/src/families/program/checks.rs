@@ -1,7 +1,7 @@
 //! The default checks of a run of an outside program.
 
 use seedbed_checkers::bounds::Samples;
-use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
+use seedbed_checkers::checkers::workloads::{PROGRAM_ERROR, is_final};
 use seedbed_checkers::checkers::{self, Judgement, Terms, Verdict, Witness};
 use seedbed_checkers::history::{History, Value};
 
@@ -28,6 +28,12 @@ impl Checks for Settings {
                 "No transaction writes 0. A key that has not been written must read as null."
                     .to_owned(),
             );
+        }
+        // The final requests alone would pass a run whose own never began.
+        let has_requests = !run.scenario.loads.is_empty() || !run.scenario.steps.is_empty();
+        if has_requests && run.abort.is_none() && run.question.history.operations().all(is_final) {
+            let reason = "no request began before the end of `duration`";
+            verdicts[2].judgement = Judgement::Undecided(reason.to_owned());
         }
         verdicts
     }
