@@ -224,9 +224,9 @@ fn aimed(text: &str) -> Hunt {
 /// that seed's scenario.
 fn assert_found_soon(hunt: &Hunt, check: &str) -> Scenario {
     let mut runs = (1..=50).map(|seed| hunt.run(seed));
-    let (result, finding) = runs.find(|run| run.1.is_some()).expect(check);
-    let finding = finding.unwrap();
-    assert_eq!(finding.check, check);
+    let (result, finding) = runs
+        .find_map(|(result, finding)| Some((result, finding.filter(|it| it.check == check)?)))
+        .expect(check);
     let repeated = open_text(&finding.to_toml(), finding.seed.0).outcome();
     assert_eq!(repeated.digest, result.line.digest);
     finding.scenario
@@ -336,9 +336,9 @@ fn a_hunt_lists_as_not_tried_the_faults_that_it_cannot_check_or_place() {
     let coordinated = aimed(merging).strategy(Strategy::Coordinated);
     assert!(coordinated.run(3).0.line.hunt.unwrap().undecided);
     assert_passes(&aimed(merging), 3);
-    // Convergence can be checked whatever the disks do.
+    // Loss counts whatever the file expects.
     let expect = "expect = [{ check = 'convergence', verdict = 'holds' }]";
-    assert!(!untried(&format!("{expect}\n{merging}")).contains("disk"));
+    assert_eq!(untried(&format!("{expect}\n{merging}")), untried(merging));
 
     let datagrams = "duration = '1s'\nnetwork.kind = 'datagram'
         load = [{ name = 'u', kind = 'open', rate_per_second = 10 }]

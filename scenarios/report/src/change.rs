@@ -246,8 +246,8 @@ impl ChangedRun {
         let counts = self.report.check_counts();
         let text = match self.report.status() {
             Status::Failed => "a guarantee is violated unexpectedly, or a bound is missed",
+            _ if counts.is_nothing_checked() => "no guarantee was checked",
             Status::Undecided => "the run is undecided",
-            Status::Passed if counts.is_nothing_checked() => "no guarantee was checked",
             Status::Passed if counts.violated > 0 => {
                 "a guarantee is violated, but the file expects or allows that"
             }

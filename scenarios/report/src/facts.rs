@@ -36,6 +36,8 @@ pub struct RunFacts {
     pub verdicts: Vec<Verdict>,
     /// The excuse of each verdict that is a violation. Empty until the run is over.
     pub excuses: Vec<Option<Excuse>>,
+    /// Whether the scenario is a script with a fault.
+    pub is_faulty_script: bool,
     /// The scenario's expectations and their results.
     pub expectations: Vec<ExpectationFact>,
     /// The faults that each nemesis (fault generator) injected.

@@ -170,6 +170,9 @@ pub struct Report {
     /// Whether the run has other settings than its file. It may then do better than the file expects.
     #[serde(skip)]
     pub is_changed: bool,
+    /// Whether the scenario is a script with a fault, whose refused requests may test a guarantee.
+    #[serde(skip)]
+    pub is_faulty_script: bool,
 }
 
 /// Statistics on the periods in which the replicas had different contents.
@@ -374,6 +377,7 @@ impl Report {
             never_begun: 0,
             sections: Vec::new(),
             is_changed: false,
+            is_faulty_script: facts.is_faulty_script,
         }
     }
 

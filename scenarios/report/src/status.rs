@@ -105,7 +105,13 @@ impl Report {
         let expects_failure = self.violations().any(|verdict| {
             verdict.excuse == Some(Excuse::Expected) && !is_about_staleness(verdict.name())
         });
-        let is_accounted_for = expects_failure && self.unmet().next().is_none();
+        // A script can pass by having its requests refused, as a fixed design refuses an unsafe write.
+        let expects_refusal = self.is_faulty_script
+            && self.operations.ok == 0
+            && self.main_doubt().is_none()
+            && (self.expectations.iter()).any(|expectation| expectation.verdict(self).is_some());
+        let is_accounted_for =
+            (expects_failure || expects_refusal) && self.unmet().next().is_none();
         self.doubt().filter(|_| !is_accounted_for)
     }
 

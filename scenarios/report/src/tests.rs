@@ -171,6 +171,7 @@ fn facts() -> RunFacts {
         ended: "the duration was over and the replicas settled".to_owned(),
         history,
         excuses: vec![Some(Excuse::Expected)],
+        is_faulty_script: false,
         verdicts,
         expectations: vec![
             ExpectationFact {
@@ -309,15 +310,20 @@ fn the_text_keeps_to_its_columns_whatever_the_names() {
 }
 
 #[test]
-fn the_exit_status_says_whether_all_expectations_are_met() {
-    let mut met = facts();
-    met.expectations.truncate(1);
-    assert_eq!(Report::new(met).exit_status(), 0);
-    for (from, to) in [(1, 2), (3, 4)] {
-        let mut unmet = facts();
-        unmet.expectations = unmet.expectations[from..to].to_vec();
-        assert_eq!(Report::new(unmet).exit_status(), 1);
-    }
+fn the_exit_status_follows_the_expectations_and_the_excuses() {
+    let status = |range: std::ops::Range<usize>, excuse| {
+        let mut facts = facts();
+        facts.expectations = facts.expectations[range].to_vec();
+        facts.excuses = vec![excuse];
+        facts.loss = None;
+        facts.failovers.clear();
+        Report::new(facts).exit_status()
+    };
+    assert_eq!(status(0..1, Some(Excuse::Expected)), 0);
+    assert_eq!(status(0..0, None), 1);
+    assert_eq!(status(0..0, Some(Excuse::Unpromised)), 1);
+    assert_eq!(status(1..2, Some(Excuse::Unpromised)), 1);
+    assert_eq!(status(3..4, Some(Excuse::Unpromised)), 3);
 }
 
 #[test]

@@ -466,12 +466,10 @@ fn met(
     support: &[(&str, Support)],
 ) -> Vec<Option<bool>> {
     let coverage = LazyCell::new(|| Coverage::of(history, NullRead::Initial));
-    let is_faulty_script =
-        scenario.loads.is_empty() && !(scenario.faults.is_empty() && scenario.messages.is_empty());
     let is_tested = |check| {
         let has_gap = (support.iter()).any(|it| it.0 == check && matches!(it.1, Support::Gap(_)));
         !has_gap && (checkers::invariants::includes(check) || coverage.untested(check).is_none())
-            || is_faulty_script && coverage.was_refused(check)
+            || is_faulty_script(scenario) && coverage.was_refused(check)
     };
     let is_met = |expectation: &Expectation| {
         let holds = verdicts
@@ -484,6 +482,10 @@ fn met(
         }
     };
     scenario.expectations.iter().map(is_met).collect()
+}
+
+pub(super) fn is_faulty_script(scenario: &Scenario) -> bool {
+    scenario.loads.is_empty() && !(scenario.faults.is_empty() && scenario.messages.is_empty())
 }
 
 pub(super) fn expectation_views(plan: &Plan, core: &Core) -> Vec<ExpectationView> {

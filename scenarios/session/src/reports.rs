@@ -11,7 +11,7 @@ use seedbed_report::{
 use seedbed_sim::Instant;
 
 use super::core::Core;
-use super::judgement::{BoundResult, FinalJudgement, answers, told, verdicts};
+use super::judgement::{BoundResult, FinalJudgement, answers, is_faulty_script, told, verdicts};
 use super::lifecycle::Lifecycle;
 use super::plan::Plan;
 use super::sections::{charts, recorded_warnings};
@@ -90,6 +90,7 @@ pub(super) fn facts(
         expectations: expectation_facts(plan, lifecycle, &judged, bounds),
         verdicts: judged.verdicts,
         excuses: judged.excuses,
+        is_faulty_script: is_faulty_script(&plan.scenario),
         nemeses: plan.nemeses.iter().map(nemesis).collect(),
         faults,
         lag: Vec::new(),

@@ -30,6 +30,9 @@ fn verdict(file: &str, text: impl AsRef<[u8]>) -> Verdict {
     answer.unwrap_or_else(|error| panic!("{error}")).verdict()
 }
 
+/// The verdict on a history that has no violation, but in which no read returns a written value.
+const UNTESTED: Verdict = Verdict::Undecided;
+
 fn refused(text: &str) -> String {
     match judged("h", text, "linearizable", Terms::default()) {
         Ok(answer) => panic!("{text}: {}", answer.to_text()),
@@ -64,7 +67,7 @@ fn a_key_field_names_the_key_in_edn() {
     for (read, right) in [
         (
             (":read :key \"y\" :value nil", ":read :key \"y\" :value nil"),
-            Verdict::Holds,
+            UNTESTED,
         ),
         (
             (":read :key \"y\" :value nil", ":read :key \"y\" :value 1"),
@@ -140,7 +143,7 @@ fn tuples_in_json_are_keys_and_values_where_a_read_gives_them_away() {
     let unknown = (r#""read","value":[0,null]"#, r#""read","value":[0,null]"#);
     assert_eq!(verdict("h", with(keyed)), Verdict::Holds);
     assert_eq!(verdict("h", with(stale)), Verdict::Violated);
-    assert_eq!(verdict("h", with(unknown)), Verdict::Holds, "as in EDN");
+    assert_eq!(verdict("h", with(unknown)), UNTESTED, "as in EDN");
     // A completion that appears before its invocation in the file is interpreted in the same way.
     let mut late: Vec<String> = with(keyed)
         .lines()
@@ -220,6 +223,7 @@ fn a_read_of_nil_is_legal_in_jepsens_files_alone() {
     let text = edn(&[
         (":write :value 1", ":write :value 1"),
         (":read :value nil", ":read :value nil"),
+        (":read :value nil", ":read :value 1"),
     ]);
     assert_eq!(verdict("h", text), Verdict::Holds);
     let text = json(&[
@@ -273,7 +277,7 @@ fn a_refused_cas_of_porcupines_found_something_else() {
         let text = porcupine(&[write, (cas, r#"{"ok":false}"#)]);
         assert_eq!(verdict("h", text), right, "{cas}");
         let text = porcupine(&[write, (cas, r#"{"ok":false,"err":"timeout"}"#)]);
-        assert_eq!(verdict("h", text), Verdict::Holds, "nobody knows");
+        assert_eq!(verdict("h", text), UNTESTED, "nobody knows");
     }
     // A write with an unknown outcome explains the rejected compare-and-set.
     let lost = (r#"{"op":"write","value":5}"#, r#"{"unknown":true}"#);
@@ -310,6 +314,9 @@ proptest! {
             let (call, returns) = (n * 100 - before, n * 100 + after);
             text += &format!("{{\"input\":{input},\"output\":{output},\"call\":{call},\"return\":{returns}}}\n");
         }
+        // A final write and read put the guarantee to the test.
+        text += r#"{"input":{"op":"write","value":9},"output":null,"call":9000,"return":9001}
+                   {"input":{"op":"read"},"output":9,"call":9002,"return":9003}"#;
         prop_assert_eq!(verdict("h", &text), Verdict::Holds, "{}", text);
     }
 }

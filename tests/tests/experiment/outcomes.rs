@@ -2,6 +2,7 @@
 
 use seedbed_scenarios::experiment::SavedAs;
 use seedbed_scenarios::experiment::{Change, Variant, compare};
+use seedbed_scenarios::file::model::ExpectedVerdict;
 use seedbed_scenarios::search::shrink::{Lab, OneByOne, shrink};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::host::{Host, Hosted, Staged, stage};
@@ -40,7 +41,18 @@ fn a_saved_branch_expects_what_it_does() {
     let start = Branch::of("ddia/5-3");
     let saved = save(start.change(&set("routing=leader")));
     let (old, new) = (start.variant.scenario(), saved.variant.scenario());
-    assert_eq!(new.expectations.len(), old.expectations.len());
+    for check in old
+        .expectations
+        .iter()
+        .map(|one| one.check)
+        .chain(["durability"])
+    {
+        let mut pinned = new.expectations.iter();
+        assert!(
+            pinned.any(|one| one.check == check && one.verdict == ExpectedVerdict::Holds),
+            "{check}"
+        );
+    }
     assert!(new.suggestions.len() < old.suggestions.len());
     assert_eq!(new.try_next, "", "it proposed this very change");
     let with_crlf = Branch::of_text(&start.variant.text().replace('\n', "\r\n"));
@@ -59,6 +71,24 @@ fn a_saved_branch_expects_what_it_does() {
 }
 
 #[test]
+fn a_branch_saved_as_a_failing_test_passes_once_it_is_cured() {
+    let Branch { variant, run, .. } = Branch::of("failover/lost-writes").finished();
+    let text = variant
+        .to_file("red.toml", &*run, &[], SavedAs::Failing)
+        .unwrap();
+    let status = |branch: Branch| branch.finished().run.outcome().exit_status();
+    assert_eq!(status(Branch::of_text(&text)), 1);
+    let cured = Branch::of_text(&text)
+        .change(&set("acknowledgement=majority"))
+        .finished();
+    assert_eq!(cured.run.outcome().exit_status(), 0, "{text}");
+    let refusal = cured
+        .variant
+        .to_file("red.toml", &*cured.run, &[], SavedAs::Failing);
+    assert!(refusal.is_err(), "a run without a violation cannot fail");
+}
+
+#[test]
 fn saving_moves_the_exceeded_limits_and_drops_what_cannot_be_measured() {
     let saved = save(small(
         "expect = [
@@ -69,7 +99,8 @@ fn saving_moves_the_exceeded_limits_and_drops_what_cannot_be_measured() {
         ]",
     ));
     let scenario = saved.variant.scenario();
-    assert_eq!((scenario.bounds.len(), scenario.expectations.len()), (2, 1));
+    assert_eq!(scenario.bounds.len(), 2);
+    assert_eq!(scenario.expectations[0].to_string(), "durability holds");
     assert_eq!(scenario.bounds[0].at_least, Some(1_000_000));
 }
 

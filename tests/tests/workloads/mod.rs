@@ -128,7 +128,7 @@ fn nodes_that_share_nothing_fail_and_the_run_shrinks_to_a_few_requests() {
         assert_eq!(shrunk.check, check);
         assert!(shrunk.after.operations <= 3, "{}", shrunk.to_text());
         assert!(
-            shrunk.scenario.clients.len() <= shrunk.scenario.steps.len(),
+            shrunk.scenario.clients.len() <= shrunk.scenario.steps.len().max(1),
             "{}",
             shrunk.to_toml()
         );

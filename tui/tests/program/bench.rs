@@ -124,6 +124,15 @@ impl Bench {
         (answer, output.status.code().expect("an exit status"))
     }
 
+    /// Runs the program, asserts that it exits with `status`, and returns its standard output.
+    pub(crate) fn reports<W: CommandArguments + ?Sized>(
+        &self,
+        arguments: &W,
+        status: i32,
+    ) -> String {
+        text(&self.ends(arguments, status).stdout)
+    }
+
     /// Returns the scenario to run for the catalog's `name`. In a small run, this is a file in which
     /// `settings` reduce the work.
     pub(crate) fn lighter(&self, name: &'static str, settings: &[&str]) -> &'static str {
@@ -140,7 +149,8 @@ impl Bench {
     /// Returns a scenario with a random load and stale reads.
     pub(crate) fn generated_load(&self) -> &'static str {
         // So short a run does not show the expected anomalies at every seed.
-        self.lighter("lag/generated-load", &["duration=200ms", "expect="])
+        let converges = "expect=[{ check = 'convergence', verdict = 'holds' }]";
+        self.lighter("lag/generated-load", &["duration=200ms", converges])
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {

@@ -79,7 +79,7 @@ fn what_is_not_simulated_is_undecided_by_name() {
         ("machine.py 64", "`semget`"),
         ("machine.py 299", "`recvmmsg`"),
     ] {
-        let report = report_of(command, 1);
+        let report = report_of(command, 3);
         assert!(
             report.starts_with("UNDECIDED") && report.contains(name),
             "{report}"
@@ -95,7 +95,7 @@ fn the_host_the_times_of_files_and_the_order_of_folders_are_simulated() {
 
 #[test]
 fn a_server_that_does_not_start_has_its_log_printed_once() {
-    let report = report_of("sh -c \"echo oh $((6 * 7)); exit 3\"", 1);
+    let report = report_of("sh -c \"echo oh $((6 * 7)); exit 3\"", 3);
     assert_eq!(report.matches("oh 42").count(), 1, "{report}");
 }
 
@@ -123,12 +123,12 @@ fn a_setup_runs_once_for_all_seeds_and_nodes() {
 fn a_setup_that_fails_or_comes_late_is_reported() {
     let failing = "{ setup = true, command = 'sh -c \"echo no room; exit 1\"' }";
     let bench = one_node(&format!("process = [{failing}]"));
-    let report = report(&bench, &format!("run it.toml {SHELL}"), 1);
+    let report = report(&bench, &format!("run it.toml {SHELL}"), 3);
     assert!(
         report.contains("its set-up exited with status 1. Its log ends with: | no room"),
         "{report}"
     );
-    bench.ends(&*format!("run it.toml --trace log.jsonl {SHELL}"), 1);
+    bench.ends(&*format!("run it.toml --trace log.jsonl {SHELL}"), 3);
     assert!(bench.get("log.jsonl").contains("logs: no room"));
     let late = one_node(&format!("process = [{{ command = 'sh' }}, {failing}]"));
     assert!(

@@ -88,10 +88,10 @@ fn a_run_gives_the_evidence_for_a_guarantee_or_says_that_it_has_none() {
         &bench.prints(&format!("show s.toml {WITHOUT_READS}")),
     );
     let (report, status) = answer(&bench, "run s.toml");
-    assert_eq!((outcome(&report), status), (json!("not-checked"), 1));
+    assert_eq!((outcome(&report), status), (json!("not-checked"), 3));
     assert_eq!(report["evidence"][check], Value::Null);
     says(
-        &text(&bench.ends("run s.toml --details", 1).stdout),
+        &text(&bench.ends("run s.toml --details", 3).stdout),
         &[
             "UNDECIDED The file expects that monotonic-reads-in-real-time holds, but",
             "monotonic-reads-in-real-time not checked: no read returned a value",
@@ -122,7 +122,7 @@ expect = [{{ check = "{check}", verdict = "holds" }}]
     };
     assert_eq!(
         ["durability", "read-your-writes-in-real-time"].map(status),
-        [0, 1]
+        [0, 3]
     );
 }
 
@@ -133,7 +133,7 @@ fn a_sweep_names_what_it_did_not_check_and_shows_outages_of_writes() {
         &bench
             .ends(
                 &format!("sweep s.toml --seeds 1..3 --details {WITHOUT_READS}"),
-                1,
+                3,
             )
             .stdout,
     );
@@ -393,4 +393,13 @@ fn a_comparison_keeps_the_fraction_of_a_rate() {
     let (run, _) = answer(&bench, "run s.toml --set duration=2s");
     assert!(rate.fract() > 0.0, "{goodput}");
     assert_eq!(run["measures"]["goodput"].as_f64(), Some(rate.floor()));
+}
+
+#[test]
+fn a_sweep_passes_if_each_of_its_runs_does() {
+    // The script expects its requests to be refused, so its undecided outcome is no failure.
+    let bench = Bench::new();
+    bench.ends("run quorum/unavailable", 0);
+    bench.ends("sweep quorum/unavailable --seeds 1..3 --out it.jsonl", 0);
+    bench.ends("merge it.jsonl", 0);
 }

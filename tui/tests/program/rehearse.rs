@@ -164,11 +164,11 @@ fn a_password_reaches_no_output() {
         ("show my.toml --plain", 0),
         (
             "run my.toml --details --trace out.trace --history out.history",
-            0,
+            1,
         ),
         (
             "sweep my.toml --seeds 1..3 --set config.WAIT=1 --out out.sweep",
-            0,
+            1,
         ),
         ("compare my.toml --seeds 1..3 --set config.WAIT=1", 0),
         ("shrink my.toml --out out.toml", 0),
@@ -218,10 +218,10 @@ fn a_withheld_check_never_passes_and_every_report_says_why() {
         );
         bench.prints("run my.toml --set config.commitlog_sync=batch");
         for (command, status) in [
-            ("run my.toml", 1),
-            ("run my.toml --format json", 1),
-            ("sweep my.toml --seeds 1..3", 1),
-            ("sweep my.toml --seeds 1..3 --format json", 1),
+            ("run my.toml", 3),
+            ("run my.toml --format json", 3),
+            ("sweep my.toml --seeds 1..3", 3),
+            ("sweep my.toml --seeds 1..3 --format json", 3),
             (
                 "compare my.toml --seeds 1..3 --set config.write_consistency=ALL",
                 0,
@@ -425,7 +425,7 @@ fn a_sweep_says_that_its_seeds_share_the_phase_of_heartbeats() {
         );
         assert_eq!(
             bench
-                .prints("sweep my.toml --seeds 1..3")
+                .reports("sweep my.toml --seeds 1..3", 3)
                 .contains("random_phases"),
             !is_random
         );

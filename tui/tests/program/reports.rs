@@ -50,7 +50,7 @@ fn a_script_is_told_from_the_run_and_not_from_its_description() {
             "gets siblings \"eggs, milk, ham\" and \"milk, flour, eggs, bacon\"",
         ],
     );
-    let changed = bench.ends("run ddia/5-13 --set conflicts=last-write-wins", 1);
+    let changed = bench.ends("run ddia/5-13 --set conflicts=last-write-wins", 3);
     let changed = opening(&text(&changed.stdout));
     says(&changed, &["client-2 reads cart and gets \"eggs\""]);
     assert!(!changed.contains("gets siblings"), "{changed}");
@@ -258,7 +258,7 @@ expect = [{{ measure = "words-kept", {kept} }}]
         r#"protocol = "leaderless", replicas = 5, conflicts = "last-write-wins""#,
         r#"protocol = "multi-leader", replicas = 2, conflicts = "last-write-wins""#,
     ] {
-        let report = run(&typing(cluster, 4, "at_most = 0.9"), 0);
+        let report = run(&typing(cluster, 4, "at_most = 0.9"), 3);
         says(
             &opening(&report),
             &["UNDECIDED", "acknowledged updates were lost"],
@@ -281,7 +281,7 @@ cluster = { protocol = "single-leader", replicas = 2, client_timeout = "100ms" }
 fault = [{ kind = "crash", node = "leader", at = "0s" }]
 load = [{ name = "shop", kind = "closed", clients = 1, operations = 4, keys = { count = 2 } }]
 "#,
-        0,
+        3,
     );
     for report in [scripted, generated] {
         says(&opening(&report), &["UNDECIDED No operation succeeded"]);

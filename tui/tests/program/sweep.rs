@@ -699,7 +699,8 @@ fn a_shard_may_be_empty_and_merges_all_the_same() {
     for shard in 1..=4 {
         bench.says(
             &format!("sweep ddia/5-3 --seeds 1..3 --shard {shard}/4 --out {shard}.jsonl"),
-            0,
+            // A shard without seeds is undecided by itself.
+            if shard % 2 == 1 { 3 } else { 0 },
         );
     }
     bench.says(
@@ -756,7 +757,7 @@ link = [{ between = ["leader", "follower-1"], delay = "100ms" }]
 cluster = { protocol = "single-leader", replicas = 2 }
 "#;
     bench.put("my.toml", scenario);
-    let printed = bench.says("sweep my.toml --seeds 1..3", 0);
+    let printed = bench.says("sweep my.toml --seeds 1..3", 1);
     assert!(
         printed.contains("--set client.a.routing=leader"),
         "{printed}"

@@ -102,7 +102,7 @@ fn assert_contains(text: &str, parts: &[&str]) {
 
 #[test]
 fn a_run_reports_its_promise_and_explains_the_anomaly_that_it_permits() {
-    let report = bench(WRITE_SKEW).prints("run t.toml --details");
+    let report = bench(WRITE_SKEW).reports("run t.toml --details", 1);
     assert_contains(
         &report,
         &[
@@ -173,7 +173,7 @@ fn an_exported_history_gets_the_verdicts_of_its_run() {
 #[test]
 fn a_load_draws_distinct_keys_and_every_client_runs_every_statement() {
     let bench = bench_with_load(&BANK.replace("count = 3", "count = 2, distribution = \"zipf\""));
-    bench.prints("run t.toml --history h.jsonl");
+    bench.ends("run t.toml --history h.jsonl", 1);
     let mut kinds = std::collections::BTreeSet::new();
     for line in bench
         .get("h.jsonl")
@@ -236,13 +236,13 @@ fn a_generated_run_is_shrunk_to_a_few_transactions() {
 
 #[test]
 fn a_transaction_that_commits_on_one_of_two_partitions_violates_atomicity() {
-    let report = bench(TRANSFER).prints("run t.toml --details");
+    let report = bench(TRANSFER).reports("run t.toml --details", 1);
     assert_contains(
         &report,
         &["atomicity VIOLATED once", "crash replica-2", "a = \"-10\""],
     );
     let report =
-        bench(&TRANSFER.replace("independent", "two-phase")).prints("run t.toml --details");
+        bench(&TRANSFER.replace("independent", "two-phase")).reports("run t.toml --details", 3);
     assert_contains(&report, &["atomicity holds"]);
 }
 

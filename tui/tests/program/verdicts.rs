@@ -61,7 +61,7 @@ stores = { bank = {}, db = { read_only_at = '500ms' } }";
 #[test]
 fn a_half_finished_request_is_undecided_until_the_file_states_its_intent() {
     let bench = services(&script(&[(100, "api a"), (900, "api b")]), DUAL_WRITE);
-    let short = text(&bench.ends("run s.toml --strict", 3).stdout);
+    let short = text(&bench.ends("run s.toml", 3).stdout);
     says(
         &short,
         &[
@@ -69,7 +69,6 @@ fn a_half_finished_request_is_undecided_until_the_file_states_its_intent() {
             "`intended.loss`",
         ],
     );
-    bench.prints("run s.toml");
     assert_eq!(outcome(&bench, &["intended.loss=['db']"]), "ok");
     assert_eq!(
         outcome(&bench, &["together=[['charge', 'db']]"]),
@@ -80,13 +79,7 @@ fn a_half_finished_request_is_undecided_until_the_file_states_its_intent() {
         "violated"
     );
     bench.ends(
-        &[
-            "run",
-            "s.toml",
-            "--strict",
-            "--set",
-            "together=[['charge', 'db']]",
-        ],
+        &["run", "s.toml", "--set", "together=[['charge', 'db']]"],
         1,
     );
     let error = bench.refuses(&["run", "s.toml", "--set", "intended.loss=['bd']"]);
@@ -96,7 +89,7 @@ fn a_half_finished_request_is_undecided_until_the_file_states_its_intent() {
 #[test]
 fn a_sweep_and_its_shards_have_the_worst_outcome_of_their_runs() {
     let bench = services(&script(&[(100, "api a"), (900, "api b")]), DUAL_WRITE);
-    let summary = bench.prints("sweep s.toml --seeds 1..3 --out s.jsonl");
+    let summary = bench.reports("sweep s.toml --seeds 1..3 --out s.jsonl", 3);
     says(
         &summary,
         &[
@@ -105,7 +98,7 @@ fn a_sweep_and_its_shards_have_the_worst_outcome_of_their_runs() {
             "Cause",
         ],
     );
-    bench.ends("merge s.jsonl --strict", 3);
+    bench.ends("merge s.jsonl", 3);
     bench.prints("sweep s.toml --seeds 1..3 --strict --set stores.db.read_only_at=");
 }
 
@@ -165,7 +158,7 @@ fn a_lock_with_two_holders_is_undecided() {
         stores = { db = {}, locks = { lease = '200ms' } }";
     let bench = services(&script(&[(100, "api k"), (400, "api k")]), parts);
     says(
-        &bench.prints("run s.toml"),
+        &bench.reports("run s.toml", 3),
         &["UNDECIDED", "both held the lock of k"],
     );
     assert_eq!(outcome(&bench, &["stores.locks.lease=2s"]), "ok");
@@ -272,7 +265,7 @@ stores.rooms = {}";
         parts,
     );
     says(
-        &bench.prints("run s.toml"),
+        &bench.reports("run s.toml", 3),
         &["UNDECIDED", "had given up on still wrote t"],
     );
     assert_eq!(outcome(&bench, &["intended.loss=['rooms']"]), "ok");

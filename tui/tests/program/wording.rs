@@ -119,7 +119,7 @@ consumers.c = { topic = "q", handler = "bill.b" }
         "--set",
         "consumers.c.max_deliveries=1",
     ];
-    let report = bench.prints(&command);
+    let report = bench.reports(&command, 3);
     says(&report, &["no cure no-stuck-consumer", "drops work"]);
     assert!(!report.contains("cured"), "{report}");
     assert_eq!(bench.answer(&command).0["drops_work"], true);
@@ -134,7 +134,7 @@ fn a_longer_run_is_not_charged_for_its_length() {
         &[
             "not cured recovery",
             "differ in `duration`",
-            "a guarantee is violated, but none",
+            "a guarantee is violated, but the file expects",
         ],
     );
     assert!(!report.contains(" cost "), "{report}");
@@ -190,7 +190,7 @@ consumers.c = { topic = "q", handler = "bill.broken" }
 
     // The queue overflows only after the first two seconds.
     let slower = format!("{repair} --set services.shop.work=130ms");
-    let report = bench.prints(&slower);
+    let report = bench.reports(&slower, 3);
     says(
         &report,
         &["unproven no-stuck-consumer", "in the added time"],

@@ -1,6 +1,6 @@
 //! The checks that must hold under faults that a scenario's author has not planned.
 
-use seedbed_checkers::checkers::{self, Terms, dataflow};
+use seedbed_checkers::checkers::{self, Terms, dataflow, invariants};
 use seedbed_hosts::Nodes;
 use seedbed_model::file::model::{Expectation, ExpectedVerdict};
 use seedbed_model::file::{Comments, Scenario, write_with_seed};
@@ -138,20 +138,15 @@ impl Claims {
 
     /// Returns the violation in the report of a run of `scenario`, if it has one that counts.
     pub(super) fn finding(&self, report: &Report, mut scenario: Scenario) -> Option<Finding> {
-        let verdict = report
-            .verdicts
-            .iter()
-            .find(|verdict| self.is_broken_by(verdict))?;
+        // An invariant or a check that the file names comes first, as in a report's headline.
+        let broken = (report.verdicts.iter()).filter(|verdict| self.is_broken_by(verdict));
+        let verdict = broken.min_by_key(|verdict| {
+            !invariants::includes(verdict.name()) && !self.is_expected(&verdict.check)
+        })?;
         scenario.bounds.clear();
         let check = verdict.name();
-        if let Some(entry) = checkers::find(check)
-            && scenario.expectations.iter().all(|it| it.check != check)
-        {
-            let mut expectation = holds(entry.name);
-            // The only parameter of a check that runs unasked is this model.
-            expectation.terms.model =
-                (verdict.check != check).then_some(checkers::Model::CasRegister);
-            scenario.expectations.push(expectation);
+        if checkers::find(check).is_some() {
+            expect_unasked(&mut scenario, verdict, ExpectedVerdict::Holds);
         }
         Some(Finding {
             scenario,
@@ -195,6 +190,25 @@ fn expect_cures_to_hold(scenario: &mut Scenario, seed: Seed) -> Vec<String> {
     }
     violated.retain(|it| expects_violation(scenario) && !is_about_time(it));
     violated
+}
+
+/// Adds an expectation for the check of `verdict`, unless the scenario has one.
+pub(super) fn expect_unasked(
+    scenario: &mut Scenario,
+    verdict: &VerdictReport,
+    expected: ExpectedVerdict,
+) {
+    let own = scenario.family().own_invariants();
+    let mut names = checkers::all().map(|entry| entry.name).chain(own);
+    if let Some(check) = names.find(|name| *name == verdict.name())
+        && scenario.expectations.iter().all(|it| it.check != check)
+    {
+        let mut expectation = holds(check);
+        expectation.verdict = expected;
+        // The only parameter of a check that runs unasked is this model.
+        expectation.terms.model = (verdict.check != check).then_some(checkers::Model::CasRegister);
+        scenario.expectations.push(expectation);
+    }
 }
 
 pub(super) fn is_about_time(check: &str) -> bool {

@@ -146,6 +146,7 @@ impl Hunt {
             let reason = doubt.reason.as_deref().unwrap_or_default();
             (Conclusion::Undecided, format!("{reason} ({})", doubt.check))
         });
+        line.accepted = false;
         line.line.failing = finding.is_some();
         line.line.unmet = (report.verdicts.iter())
             .filter(|it| finding.is_some() && self.claims.is_broken_by(it))

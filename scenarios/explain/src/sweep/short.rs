@@ -26,10 +26,11 @@ pub(super) struct Answer<'a> {
 }
 
 pub(super) fn answer<'a>(summary: &'a Summary, remarks: &Remarks) -> Answer<'a> {
-    let expects = |row: &VerdictRow, verdict: &str| {
+    let place_of = |row: &VerdictRow, verdict: &str| {
         let expect = format!("{} {verdict}", row.check);
-        summary.expectations.iter().any(|it| it.expect == expect)
+        (summary.expectations.iter()).position(|it| it.expect == expect)
     };
+    let expects = |row: &VerdictRow, verdict: &str| place_of(row, verdict).is_some();
     let plain = |outcome, finding, seed| Answer {
         outcome,
         finding,
@@ -45,6 +46,8 @@ pub(super) fn answer<'a>(summary: &'a Summary, remarks: &Remarks) -> Answer<'a> 
             expects(it, "holds"),
             expects(it, "is violated"),
             it.violated.count,
+            // The file's own expectations precede those that every run has.
+            place_of(it, "holds").map(std::cmp::Reverse),
         )
     });
     let hunt = remarks.hunt.as_ref();
@@ -112,16 +115,15 @@ pub(super) fn answer<'a>(summary: &'a Summary, remarks: &Remarks) -> Answer<'a> 
 
 /// Returns the worst status of any run.
 pub(super) fn status(summary: &Summary, remarks: &Remarks) -> Status {
-    let concern = remarks.concern.as_ref().map(|concern| concern.outcome);
     let hunt = remarks.hunt.as_ref();
     if summary.failing.count > 0
-        || concern == Some(Conclusion::Violated)
+        || remarks.unaccepted == Some(Conclusion::Violated)
         || has_unrecorded_failure(summary, remarks)
     {
         Status::Failed
-    } else if concern.is_some()
+    } else if remarks.unaccepted.is_some()
         || hunt.is_some_and(|hunt| hunt.why_undecided(summary).is_some())
-        || answer(summary, remarks).outcome == Conclusion::Undecided
+        || remarks.concern.is_none() && answer(summary, remarks).outcome == Conclusion::Undecided
     {
         Status::Undecided
     } else {

@@ -87,6 +87,9 @@ pub struct FileLine {
     /// The run's outcome and its reason, if the run is undecided or misses a bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub concern: Option<(Conclusion, String)>,
+    /// Whether the run passes despite its concern, because its file expects what happened.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub accepted: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) counts: Option<Counts>,
 }
@@ -184,12 +187,14 @@ impl FileLine {
         let availability = |access| has_both.then(|| availability_of(history, access));
         let verdicts = report.verdicts.iter();
         let outcome = (report.check_counts().violated == 0).then(|| report.conclusion());
+        let concern = match report.status() {
+            Status::Undecided => report.open_doubt().map(|why| (Conclusion::Undecided, why)),
+            _ => (outcome.filter(|outcome| *outcome != Conclusion::Ok))
+                .map(|outcome| (outcome, report.headline())),
+        };
         Self {
-            concern: match report.status() {
-                Status::Undecided => report.open_doubt().map(|why| (Conclusion::Undecided, why)),
-                _ => (outcome.filter(|outcome| *outcome != Conclusion::Ok))
-                    .map(|outcome| (outcome, report.headline())),
-            },
+            accepted: concern.is_some() && report.expectations_hold(),
+            concern,
             line: Line::new(report),
             hunt: None,
             counts: None,
@@ -230,6 +235,7 @@ impl From<Line> for FileLine {
         Self {
             line,
             concern: None,
+            accepted: false,
             counts: None,
             hunt: None,
             read_availability: None,

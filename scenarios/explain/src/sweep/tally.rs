@@ -58,6 +58,9 @@ pub(super) struct Remarks {
     /// The worst of the runs that are not OK although they violate no check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) concern: Option<Concern>,
+    /// The worst outcome of those runs whose files do not expect it.
+    #[serde(skip)]
+    pub(super) unaccepted: Option<Conclusion>,
     /// The number of seeds that a time limit has left out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) not_run: Option<u64>,
@@ -233,6 +236,9 @@ impl Tally {
         self.add(line);
         if let Some((outcome, reason)) = line.concern.clone() {
             let seed = line.seed;
+            if !line.accepted {
+                self.remarks.unaccepted = self.remarks.unaccepted.max(Some(outcome));
+            }
             match &mut self.remarks.concern {
                 Some(known) if known.outcome > outcome => {}
                 Some(known) if known.outcome == outcome => {

@@ -147,6 +147,9 @@ pub fn server_starter_names() -> Vec<&'static str> {
     SERVERS.iter().map(|it| it.0).collect()
 }
 
+/// The values that starters give to settings whose defaults would leave a run undecided.
+const MODELLED_VALUES: &[(&str, &str)] = &[("commitlog_sync", "batch")];
+
 /// Returns the text of a scenario for a protocol, a real system or real servers.
 pub fn starter(name: &str) -> Option<String> {
     if let Some((_, text)) = SERVERS.iter().find(|it| it.0 == name) {
@@ -158,11 +161,17 @@ pub fn starter(name: &str) -> Option<String> {
     };
     let mut cluster = "replicas = 3\n# config_files = [\"my.conf\"]\n\n[cluster.config] # the system's own settings, with their defaults".to_owned();
     for setting in profile.settings() {
-        cluster += &format!(
-            "\n# {} = {}",
+        let (key, default) = (
             toml_edit::Key::new(setting.name),
-            quoted(&setting.default_value())
+            quoted(&setting.default_value()),
         );
+        cluster += &match MODELLED_VALUES.iter().find(|it| it.0 == setting.name) {
+            Some((_, value)) => {
+                let value = quoted(value);
+                format!("\n{key} = {value} # the default, {default}, is not modelled")
+            }
+            None => format!("\n# {key} = {default}"),
+        };
     }
     // A real system's failover can take half a minute.
     Some(text(
@@ -213,7 +222,7 @@ until = "{}s"
 check = "{check}"
 verdict = "holds""#,
         cluster.concat(),
-        seconds * 3 / 4
+        seconds * 2 / 3
     );
     let aligned = text.lines().map(|line| match line.split_once(" # ") {
         Some((code, comment)) => format!("{code:COMMENT_COLUMN$}# {comment}\n"),

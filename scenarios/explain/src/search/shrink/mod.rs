@@ -126,7 +126,7 @@ pub struct SeedShare {
 /// The result of shrinking a run.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
-    /// The shrunk scenario. Its steps are explicit, and its only expectation is that the check is
+    /// The shrunk scenario. Its steps are explicit, and its first expectation is that the check is
     /// violated or, in a [regression test](Lab::for_regression_test), that it holds.
     pub scenario: Scenario,
     /// The name of the violated check.
@@ -215,6 +215,14 @@ fn did_you_mean(given: &str) -> String {
     let names = checkers::all().map(|entry| entry.name);
     let nearest = seedbed_model::file::nearest(given, names);
     nearest.map_or_else(String::new, |name| format!("; did you mean {name}?"))
+}
+
+/// Makes a shrunk scenario expect the other violations of its run too, so that its file passes.
+fn expecting_its_violations(mut scenario: Scenario, seed: Seed, lab: &Lab<'_>) -> Scenario {
+    for verdict in lab.report(&scenario, seed).unexcused() {
+        super::claims::expect_unasked(&mut scenario, verdict, ExpectedVerdict::Violated);
+    }
+    scenario
 }
 
 /// Shrinks the run of `scenario` with `seed`, preserving the violation of the check `keep`. If
@@ -317,12 +325,13 @@ pub fn shrink(
             goal.share_of_seeds(&smallest),
         )
     };
+    let runs = lab.runs_before_stop();
     Ok(Shrunk {
         after: if is_whole { before } else { size(&smallest) },
         program: Protocols::of(&smallest).program(),
         scenario: match lab.cures {
             Some(_) => expecting_a_fix(smallest),
-            None => smallest,
+            None => expecting_its_violations(smallest, seed, lab),
         },
         cures: lab.cures.map(<[_]>::to_vec),
         is_whole,
@@ -331,7 +340,7 @@ pub fn shrink(
         verdict,
         reasons,
         before,
-        runs: lab.runs_before_stop(),
+        runs,
         seeds,
         falls_under_any_seed: seeds.violated == SEEDS_MEASURED,
         is_sturdy,

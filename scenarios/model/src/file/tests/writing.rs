@@ -367,8 +367,8 @@ impl Draw {
             suggestions: Vec::new(),
             duration,
             limits: self.one_of(&[
-                crate::file::model::Limits::default(),
-                crate::file::model::Limits {
+                Limits::default(),
+                Limits {
                     events_max: 7,
                     pending_max: 9,
                 },
