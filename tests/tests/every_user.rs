@@ -217,3 +217,19 @@ fn clients_that_are_pinned_to_a_dead_follower_are_out_although_their_load_is_ser
     let of_failures = "{ measure = 'error-rate', load = 'shop', at_most = 0.5 }";
     assert_eq!(outcome(&pinned, of_failures).conclusion(), Conclusion::Ok);
 }
+
+#[test]
+fn keys_that_no_quorum_serves_are_out_although_other_keys_are_served() {
+    let ring = "schema = 1
+        title = 'Six replicas, and three for each key'
+        duration = '6s'
+        cluster = { protocol = 'leaderless', replicas = 6, write = 'all', read = 'one' }
+        load = [{ name = 'app', kind = 'open', rate_per_second = 25, clients = 16, keys.count = 20 }]
+        fault = [{ kind = 'crash', node = 'replica-2', at = '1s' }]
+        ";
+    assert!(doubted(ring, "").contains(&"availability".to_owned()));
+    let of_failures = "{ measure = 'error-rate', at_most = 0.5 }";
+    assert!(!doubted(ring, of_failures).contains(&"availability".to_owned()));
+    let with_quorums = ring.replace("write = 'all', read = 'one'", "write = 2, read = 2");
+    assert!(!doubted(&with_quorums, "").contains(&"availability".to_owned()));
+}

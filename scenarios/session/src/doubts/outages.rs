@@ -19,14 +19,14 @@ const FAILURES_MIN: u64 = 10;
 /// The fewest failures in a row that are not bad luck.
 const STREAK_MIN: usize = 3;
 
-/// The measures that show the failures of one client while others are served.
+/// The measures that show the failures of some clients or keys while others are served.
 const OF_FAILURES: &[&str] = &["unserved-operations", "error-rate", "availability"];
 
-/// The clients that an outage affects.
+/// Whether an outage affects a whole group of clients, or only some of its clients or keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Victim {
     Group,
-    Client,
+    Part,
 }
 
 impl Doubts<'_> {
@@ -116,33 +116,52 @@ impl Doubts<'_> {
                 }
             }
         }
-        // Some clients of a group can be stuck with a replica that the others do not use. Their
-        // streaks then have most of the failures, whereas random failures are followed by successes.
+        // Some clients can be stuck with a replica that the others do not use, and so can some keys.
         let others = history
             .operations()
             .filter(|one| !of_groups.contains(&one.id));
-        let mut by_client: SortedMap<_, Vec<&Operation>> = SortedMap::new();
-        for operation in others.clone() {
-            by_client
-                .entry((operation.session, operation.is_update()))
-                .or_default()
-                .push(operation);
-        }
-        let (mut since, mut stuck) = (end, 0);
-        for (outage, mut streak) in by_client.values().filter_map(|own| self.open_outage(own)) {
-            streak.retain(|one| !self.accepts_failure(one, Victim::Client));
-            if streak.len() > 1 {
-                (since, stuck) = (since.min(outage.from), stuck + streak.len());
-            }
-        }
-        let failed = others.filter(|one| ended_at(one) > since && !is_answered(history, one));
-        if stuck >= 2 * STREAK_MIN && 3 * stuck >= 2 * failed.count() {
+        let others = Vec::from_iter(others);
+        let parts = [
+            ("clients", self.stuck_part(&others, |one| one.session)),
+            ("keys", self.stuck_part(&others, |one| &one.key)),
+        ];
+        if let Some((noun, (stuck, since))) =
+            (parts.into_iter()).find_map(|(noun, part)| Some((noun, part?)))
+        {
             let harm = harm(
-                format!("Some clients had {stuck} failures and no success"),
+                format!("Some {noun} had {stuck} failures and no success"),
                 end.since(since),
             );
             self.ask_for_bound("availability", OF_FAILURES, &harm);
         }
+    }
+
+    /// Splits `operations` into parts, and returns the number and the start of the failures with
+    /// which some parts end. These must be most of the failures, because random failures are followed
+    /// by successes.
+    fn stuck_part<'a, Part: Ord>(
+        &self,
+        operations: &[&'a Operation],
+        part_of: impl Fn(&'a Operation) -> Part,
+    ) -> Option<(usize, Instant)> {
+        let mut parts: SortedMap<_, Vec<&Operation>> = SortedMap::new();
+        for &operation in operations {
+            parts
+                .entry((part_of(operation), operation.is_update()))
+                .or_default()
+                .push(operation);
+        }
+        let (mut since, mut stuck) = (self.conditions().end(), 0);
+        for (outage, mut streak) in parts.values().filter_map(|own| self.open_outage(own)) {
+            streak.retain(|one| !self.accepts_failure(one, Victim::Part));
+            if streak.len() > 1 {
+                (since, stuck) = (since.min(outage.from), stuck + streak.len());
+            }
+        }
+        let has_failed =
+            |one: &&&Operation| ended_at(one) > since && !is_answered(&self.lifecycle.history, one);
+        let failed = operations.iter().filter(has_failed).count();
+        (stuck >= 2 * STREAK_MIN && 3 * stuck >= 2 * failed).then_some((stuck, since))
     }
 
     /// Returns the lasting outage with which `operations` end, and those of its requests that a
