@@ -5,7 +5,7 @@ use seedbed_model::nemesis;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_session::changes::{describe_assignments, describe_interception};
 use seedbed_sim::{
-    ClockConfig, EventId, Fault, Instant, Kind, MessageFate, MessageName, Seed, Syncs,
+    ClockConfig, EventId, Fault, Instant, Kind, LinkSpec, MessageFate, MessageName, Seed, Syncs,
 };
 use seedbed_view::view::FaultView;
 
@@ -63,6 +63,7 @@ pub(super) fn without_events(narrative: &Narrative<'_>) -> Vec<Candidate> {
     all.extend(with_correct_clocks(narrative.run.scenario));
     all.extend(with_honest_disks(narrative.run.scenario));
     all.extend(with_reliable_links(narrative.run.scenario));
+    all.extend(with_unlimited_links(narrative.run.scenario));
     all.extend(without_late_apply(narrative.run.scenario));
     all
 }
@@ -171,12 +172,27 @@ fn with_honest_disks(original: &Scenario) -> Option<Candidate> {
 
 fn with_reliable_links(original: &Scenario) -> Option<Candidate> {
     let mut scenario = original.clone();
-    let rules = scenario.network.rules.iter_mut().map(|rule| &mut rule.spec);
-    for link in rules.chain([&mut scenario.network.default]) {
+    for link in links(&mut scenario) {
+        let rate = link.impairments.rate;
         (link.loss_per_million, link.impairments) = Default::default();
+        link.impairments.rate = rate;
     }
     let event = "the links' lost, duplicated or damaged messages";
     (scenario != *original).then(|| Candidate::without(event.to_owned(), scenario))
+}
+
+fn with_unlimited_links(original: &Scenario) -> Option<Candidate> {
+    let mut scenario = original.clone();
+    for link in links(&mut scenario) {
+        link.impairments.rate = None;
+    }
+    let event = "the links' limited bandwidth";
+    (scenario != *original).then(|| Candidate::without(event.to_owned(), scenario))
+}
+
+fn links(scenario: &mut Scenario) -> impl Iterator<Item = &mut LinkSpec> {
+    let rules = scenario.network.rules.iter_mut().map(|rule| &mut rule.spec);
+    rules.chain([&mut scenario.network.default])
 }
 
 fn with_correct_clocks(original: &Scenario) -> Option<Candidate> {
