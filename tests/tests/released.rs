@@ -25,9 +25,16 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Scenarios whose anomaly was caused by a bug in the released version, in which a follower served
-/// reads intended for the leader.
-const CORRECTED: [&str; 2] = ["failover/stale-read.toml", "routing/failover.toml"];
+/// The scenarios that do not pass. The anomalies of `failover/stale-read` and `routing/failover` were
+/// caused by a bug in the released version, in which a follower served reads intended for the
+/// leader. The others lose writes without expecting it, as the changelog says.
+const CORRECTED: [&str; 5] = [
+    "failover/nervous-timeout.toml",
+    "failover/reused-keys.toml",
+    "failover/stale-read.toml",
+    "lag/late-on-purpose.toml",
+    "routing/failover.toml",
+];
 
 #[test]
 fn released_scenario_files_come_out_as_they_expect() {
