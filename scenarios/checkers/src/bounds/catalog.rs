@@ -68,6 +68,10 @@ const fn ratio(name: &'static str, about: &'static str, of: Measured) -> Measure
 }
 
 /// All measures. To add a measure, add an entry here.
+#[expect(
+    clippy::redundant_closure_for_method_calls,
+    reason = "a method is not generic over the lifetime of its type"
+)]
 pub const CATALOG: &[MeasureEntry] = &[
     count(
         "acknowledged-writes-lost",

@@ -126,7 +126,7 @@ impl MonotonicReads {
         }
         match (history.source(id), floor) {
             (Some(Source::Absent), Some(floor)) if !self.ignores_null => {
-                self.on_absent(history, id, floor, found)
+                self.on_absent(history, id, floor, found);
             }
             (Some(Source::Write(write)), floor) => {
                 let sighting = Sighting { write, read: id };

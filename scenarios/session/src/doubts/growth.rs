@@ -87,7 +87,7 @@ impl Doubts<'_> {
         let mut stale: Vec<Behind> = Vec::new();
         if !periods.is_empty() {
             each_read(history, &Setting::default(), |read| {
-                stale.extend(read.passed_by.map(|_| read))
+                stale.extend(read.passed_by.map(|_| read));
             })?;
         }
         stale.iter().find(|read| read.time >= GROWN_MIN)?;

@@ -68,7 +68,7 @@ pub(super) fn compare(arguments: &Arguments, console: &Console) -> anyhow::Resul
     unless_closed(console.print(&comparison.render(format, console.width)))?;
     match format {
         Format::Text if arguments.explain => {
-            unless_closed(console.print(&comparison.plans(console.width)))?
+            unless_closed(console.print(&comparison.plans(console.width)))?;
         }
         _ if arguments.explain => console.tell(&comparison.plans(console.width)),
         _ => {}

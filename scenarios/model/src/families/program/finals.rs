@@ -173,7 +173,7 @@ impl FinalRequests {
                 self.begin(Stage::FreshRead, vec![replica]);
             }
             Stage::FreshWrite | Stage::FreshRead if is_served => {
-                self.begin(Stage::Done, Vec::new())
+                self.begin(Stage::Done, Vec::new());
             }
             Stage::FreshWrite => self.choose_fresh_key(),
             _ => {}
