@@ -197,7 +197,14 @@ pub(super) fn judge(
             _ => None,
         },
         never_begun: lifecycle.driver.never_begun_count(&plan.scenario),
-        rerun: &|scenario| history_of(&plan.with_scenario(scenario)),
+        // A rerun that ends is judged too, and must not start another one.
+        rerun: &|scenario| {
+            if lifecycle.is_rerun {
+                lifecycle.history.clone()
+            } else {
+                history_of(&plan.with_scenario(scenario))
+            }
+        },
     };
     let of_keys = Question {
         history: &lifecycle.history.without_queries(),
@@ -327,6 +334,7 @@ pub(super) fn judge(
 fn history_of(plan: &Plan) -> History {
     let (mut core, mut log) = (Core::new(plan, &()), plan.step_log());
     core.lifecycle.omits_details = true;
+    core.lifecycle.is_rerun = true;
     let end = Instant::ZERO + plan.scenario.duration;
     // If a node panics in this rerun, the history up to the panic is used.
     _ = seedbed_search::panics::catch(|| {

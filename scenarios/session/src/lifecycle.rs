@@ -140,6 +140,8 @@ pub(super) struct Lifecycle {
     awaits_start: bool,
     /// See [`Session::omit_details`](super::Session::omit_details).
     pub(super) omits_details: bool,
+    /// Whether the run is made only for its history, which a check of another run needs.
+    pub(super) is_rerun: bool,
     /// See [`Session::keep_only_line`](super::Session::keep_only_line).
     pub(super) omits_storage: bool,
 }
@@ -181,6 +183,7 @@ impl Lifecycle {
             extra_settle: Span::ZERO,
             awaits_start: family.harness().is_some_and(|it| !it.is_first_edition()),
             omits_details: false,
+            is_rerun: false,
             omits_storage: false,
         }
     }

@@ -318,3 +318,24 @@ cluster = { protocol = 'multi-leader', replicas = 2, conflicts = 'last-write-win
     );
     assert_eq!(outcome(&bench, &["conflicts=siblings"]), "ok");
 }
+
+#[test]
+fn a_twin_that_does_not_recover_either_starts_no_twin_of_its_own() {
+    let bench = Bench::new();
+    bench.put(
+        "my.toml",
+        "schema = 1
+        title = 'A service that is overloaded even without its burst'
+        duration = '2s'
+        settle = '1ms'
+        load = [
+          { name = 'usual', kind = 'open', rate_per_second = 60, clients = 40, statements = ['web.page'] },
+          { name = 'burst', kind = 'open', rate_per_second = 20, clients = 4, start = '500ms', end = '700ms', statements = ['web.page'] },
+        ]
+        [cluster]
+        protocol = 'services'
+        client_timeout = '300ms'
+        services.web = { workers = 1, work = '50ms', handlers = { page = ['compute'] } }",
+    );
+    bench.ends("sweep my.toml --seeds 1..2", 3);
+}
