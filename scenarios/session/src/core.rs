@@ -637,6 +637,10 @@ impl Core {
         self.close_history();
         let awaits_repair = matches!(ending, Ending::AwaitingRepair(_));
         self.lifecycle.phase = Phase::Over(ending);
+        // Judging a rerun would start another one.
+        if self.lifecycle.is_rerun {
+            return;
+        }
         let mut support = self.finish_invariants(plan);
         let world_effects = self.cluster.effects();
         effects::mark(&mut self.lifecycle.faults, &world_effects);

@@ -197,14 +197,7 @@ pub(super) fn judge(
             _ => None,
         },
         never_begun: lifecycle.driver.never_begun_count(&plan.scenario),
-        // A rerun that ends is judged too, and must not start another one.
-        rerun: &|scenario| {
-            if lifecycle.is_rerun {
-                lifecycle.history.clone()
-            } else {
-                history_of(&plan.with_scenario(scenario))
-            }
-        },
+        rerun: &|scenario| history_of(&plan.with_scenario(scenario)),
     };
     let of_keys = Question {
         history: &lifecycle.history.without_queries(),
