@@ -102,8 +102,11 @@ impl Report {
     /// Returns what keeps a run from passing although nothing fails it.
     pub fn open_doubt(&self) -> Option<String> {
         // An expected failure accounts for the harm that follows it, but a stale read causes none.
-        let expects_failure = self.violations().any(|verdict| {
-            verdict.excuse == Some(Excuse::Expected) && !is_about_staleness(verdict.name())
+        let expects_failure = self.violations().any(|verdict| match verdict.excuse {
+            Some(Excuse::Expected) => !is_about_staleness(verdict.name()),
+            // The expected stale read is how a client saw this loss.
+            Some(Excuse::SameOperations) => verdict.check == "durability",
+            Some(Excuse::Unpromised) | None => false,
         });
         // A script can pass by having its requests refused, as a fixed design refuses an unsafe write.
         let expects_refusal = self.is_faulty_script

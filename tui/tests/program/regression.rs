@@ -86,6 +86,27 @@ fn an_allowed_stale_read_hides_no_doubt() {
 }
 
 #[test]
+fn a_loss_passes_if_the_same_operations_show_an_expected_stale_read() {
+    let scenario = "schema = 1
+        title = 'A disk lies'
+        duration = '7ms'
+        cluster = { protocol = 'single-leader', replicas = 1 }
+        client = [{ name = 'ann' }]
+        step = [
+            { at = '2ms', client = 'ann', do = 'put', key = 'x', value = 'a' },
+            { at = '6ms', client = 'ann', do = 'get', key = 'x' },
+        ]
+        fault = [
+            { at = '1ms', kind = 'lying-sync', node = 'leader' },
+            { at = '4ms', until = '5ms', kind = 'crash', node = 'leader' },
+        ]\n";
+    let stale = "expect = [{ check = 'read-your-writes-in-real-time', verdict = 'violated' }]";
+    let report = has_status(&format!("{scenario}{stale}"), 0);
+    assert!(report.contains("Lost write"), "{report}");
+    has_status(&format!("{scenario}{CONVERGES}"), 1);
+}
+
+#[test]
 fn a_change_that_misses_the_files_own_bound_fails() {
     let bench = Bench::new();
     let bound = "expect = [{ measure = 'latency-max', operation = 'write', at_most = '20ms' }]";
