@@ -41,11 +41,18 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
             let hunt = Hunt::new(&cluster(mode, number)).strategy(Strategy::default());
             for seed in number * seeds..(number + 1) * seeds {
                 let (result, finding) = hunt.run(seed);
-                assert!(
-                    finding.is_none(),
-                    "run this file:\n{}",
-                    finding.unwrap().to_toml()
-                );
+                // A hunt counts every loss, although some modes allow it.
+                let is_allowed = |unmet: &String| {
+                    unmet == "durability holds" && !mode.promises.contains(&"durability")
+                };
+                if let Some(finding) = finding {
+                    let unmet = &result.line.line.unmet;
+                    assert!(
+                        !unmet.is_empty() && unmet.iter().all(is_allowed),
+                        "{unmet:?}; run this file:\n{}",
+                        finding.to_toml()
+                    );
+                }
                 successes += result.line.measures.ok;
                 faults += result.line.hunt.unwrap().faults;
             }

@@ -439,3 +439,24 @@ fn a_lost_question_to_the_master_is_not_called_the_request() {
         "{paragraphs:?}"
     );
 }
+
+#[test]
+fn a_backlog_is_blamed_on_the_bandwidth_and_not_on_lost_messages() {
+    let text = r#"
+schema = 1
+title = "A narrow link"
+duration = "1s"
+settle = "1s"
+cluster = { protocol = "multi-leader", sites = ["us", "eu"] }
+node = [{ name = "a", site = "us" }, { name = "b", site = "eu" }]
+link = [{ between = ["us", "eu"], rate_bytes_per_second = 4000, queue_bytes = 10000000 }]
+load = [{ name = "u", kind = "open", rate_per_second = 25, reads_percent = 0, site = "us", value_bytes = 1000 }]
+"#;
+    let case = Case::of_text("narrow", text, &[]);
+    let reruns = case.confirmed(case.incident("divergence")).counterfactuals;
+    let mentions = |words| reruns.iter().any(|rerun| rerun.text.contains(words));
+    assert!(
+        mentions("limited bandwidth") && !mentions("lost, duplicated"),
+        "{reruns:?}"
+    );
+}
