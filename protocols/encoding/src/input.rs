@@ -5,7 +5,8 @@ use std::ops::Range;
 
 use crate::budget::{Budget, COLLECTION_BYTES, TEXT_BYTES, VALUE_BYTES};
 use crate::error::{Error, Place, Result};
-use crate::value::{Path, Step};
+use crate::text::explicit::is_misread;
+use crate::value::{Path, Step, Value};
 
 /// The deepest nesting of values and types. Protobuf's libraries have the same limit.
 pub const DEPTH_MAX: usize = 100;
@@ -206,7 +207,11 @@ impl<'a, 'n> Input<'a, 'n> {
     /// Reads `length` bytes of UTF-8.
     pub(crate) fn text(&mut self, length: u64) -> Result<&'a str> {
         let start = self.offset;
-        str::from_utf8(self.take(length, "a string")?).map_err(|error| {
+        let bytes = self.take(length, "a string")?;
+        // Output escapes a control character with six bytes, and is copied.
+        let controls = bytes.iter().filter(|byte| byte.is_ascii_control());
+        self.spend(controls.count(), 2 * TEXT_BYTES)?;
+        str::from_utf8(bytes).map_err(|error| {
             let offset = start + error.valid_up_to();
             (Error::new("a string is not valid UTF-8").at(offset..offset + 1))
                 .expected("UTF-8 text")
@@ -271,6 +276,23 @@ impl<'a, 'n> Input<'a, 'n> {
         let is_escaped = |byte: &&u8| byte.is_ascii_control() || b"\"\\\xc2".contains(byte);
         self.spend(text.iter().filter(is_escaped).count(), 2 * TEXT_BYTES)?;
         self.spend(text.len(), TEXT_BYTES / 2)
+    }
+
+    /// Accounts for the pairs and records in which a value that JSON lacks is wrapped for output.
+    pub(crate) fn spend_on_wrappers(&mut self, value: &Value) -> Result<()> {
+        let count = match value {
+            Value::Float(number) if !number.is_finite() => 2,
+            Value::Map(entries) => entries.len(),
+            Value::Record(record) if is_misread(record) => record.fields.len(),
+            // A date or an extension, for example, is a record of up to two levels.
+            Value::Record(record)
+                if record.fields.iter().any(|(name, _)| name.starts_with('$')) =>
+            {
+                4
+            }
+            _ => 0,
+        };
+        self.spend(count, COLLECTION_BYTES)
     }
 
     /// Accounts for a copy of a name or a symbol.

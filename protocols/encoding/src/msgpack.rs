@@ -167,6 +167,7 @@ fn read(input: &mut Input<'_, '_>, role: Role) -> Result<Value> {
     } else {
         read_scalar(marker, input)?
     };
+    input.spend_on_wrappers(&value)?;
     input.note(role, || value.to_string());
     Ok(value)
 }

@@ -52,6 +52,41 @@ fn lists_of_small_values_are_decoded_or_refused() {
 }
 
 #[test]
+fn entries_that_output_must_mark_are_decoded_or_refused() {
+    let count: u32 = size(1_000, 2_000_000);
+    let map = |entry: &[u8]| {
+        [
+            &[0xdf][..],
+            &count.to_be_bytes(),
+            &entry.repeat(count as usize),
+        ]
+        .concat()
+    };
+    let document = |entry: &[u8]| {
+        let length = entry.len() as u32 * count + 5;
+        [
+            &length.to_le_bytes()[..],
+            &entry.repeat(count as usize),
+            &[0],
+        ]
+        .concat()
+    };
+    for (name, bytes) in [
+        ("nan.msgpack", map(b"\x01\xca\x7f\xc0\0\0")),
+        ("escapes.msgpack", map(b"\xa3\x01\x01\x01\xa3\x01\x01\x01")),
+        ("min_key.bson", document(b"\xffa\0")),
+        ("escapes.bson", document(b"\x0a\x01\x01\x01\x01\x01\x01\0")),
+    ] {
+        let (status, output) = decode(name, &bytes, "json");
+        let is_refused = status == Some(2) && output.contains("too large for memory");
+        assert!(
+            status == Some(0) || is_refused && count > 500_000,
+            "{name}: {status:?}"
+        );
+    }
+}
+
+#[test]
 fn a_few_bytes_that_stand_for_too_much_are_refused() {
     let entities =
         (0..9).map(|it| format!("<!ENTITY e{} '{}'>", it + 1, format!("&e{it};").repeat(9)));

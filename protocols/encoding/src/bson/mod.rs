@@ -52,7 +52,9 @@ pub(crate) fn encode(value: &Value) -> Result<Vec<u8>> {
 pub(crate) fn decode(input: &mut Input<'_, '_>) -> Result<Value> {
     let fields = read_document(input)?;
     input.finish("the BSON document")?;
-    Ok(Value::record(fields))
+    let document = Value::record(fields);
+    input.spend_on_wrappers(&document)?;
+    Ok(document)
 }
 
 /// Writes a value and returns its type.
@@ -210,6 +212,7 @@ fn read_value(kind: u8, input: &mut Input<'_, '_>) -> Result<Value> {
         0x7f => special("$maxKey", Value::Int(1)),
         _ => special("$minKey", Value::Int(1)),
     };
+    input.spend_on_wrappers(&value)?;
     input.note(Role::Data, || value.to_string());
     Ok(value)
 }

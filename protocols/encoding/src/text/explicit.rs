@@ -60,7 +60,7 @@ pub fn unmark(value: &mut Value) {
     }
 }
 
-fn is_misread(record: &Record) -> bool {
+pub(crate) fn is_misread(record: &Record) -> bool {
     let mut names = SortedSet::new();
     matches!(&record.fields[..], [(name, _)] if [FLOAT, MAP, "$hex"].contains(&&**name))
         || (record.fields.iter()).any(|it| it.0 == "$unknown" || !names.insert(&it.0))
