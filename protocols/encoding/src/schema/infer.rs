@@ -114,6 +114,14 @@ impl Writer {
             let error = Error::new(format!("the values here include {kinds}"));
             return Err(error.expected("one type, from which a schema can be inferred"));
         }
+        let is_rounded =
+            |value: &Value| matches!(*value, Value::Int(int) if int as f64 as i128 != int);
+        if let Some(integer) = float.and_then(|_| present.iter().find(|value| is_rounded(value))) {
+            let error = Error::new(format!(
+                "the values here include floats, and a float would round {integer}"
+            ));
+            return Err(error.expected("only integers, or integers of at most 53 bits"));
+        }
         let name = match example {
             Value::Record(_) => self.record(&present)?,
             Value::List(_) => self.list(&present)?,
