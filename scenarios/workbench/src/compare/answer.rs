@@ -7,13 +7,14 @@ use seedbed_query::{Language, Sink, Value};
 use seedbed_sim::stable_hash;
 use serde_json::Value as Json;
 
-use super::hash_values;
+use super::{Formulation, Question, hash_values};
 
 /// The condition under which two answers to a question agree. Names, nesting and nulls are ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Agreement {
-    /// They have the same rows, although the values of a row may be in another order.
+    /// They have the same rows, although the values of a row may be in another order, unless every
+    /// formulation is in SQL.
     Rows,
     /// They have the same set of values. A document then agrees with a join, which repeats the
     /// values of a parent for each child.
@@ -24,15 +25,18 @@ pub enum Agreement {
 pub(super) struct AnswerDigest {
     language: Language,
     agreement: Agreement,
+    is_positional: bool,
     sum: u64,
     seen: SortedSet<u64>,
 }
 
 impl AnswerDigest {
-    pub(super) fn new(language: Language, agreement: Agreement) -> Self {
+    pub(super) fn new(language: Language, question: &Question) -> Self {
+        let is_sql = |other: &Formulation| other.script.language() == Some(Language::Sql);
         Self {
             language,
-            agreement,
+            agreement: question.agreement,
+            is_positional: question.formulations.iter().all(is_sql),
             sum: 0,
             seen: SortedSet::new(),
         }
@@ -48,7 +52,9 @@ impl Sink for AnswerDigest {
 
     fn row(&mut self, row: Vec<Value>) -> ControlFlow<()> {
         let mut values = scalars(self.language, &row);
-        values.order();
+        if !self.is_positional {
+            values.order();
+        }
         match self.agreement {
             Agreement::Rows => self.sum = self.sum.wrapping_add(hash_values(&values)),
             Agreement::Values => self.seen.extend(values.chunks(1).map(hash_values)),

@@ -222,8 +222,8 @@ fn measure<E: From<Error> + From<Box<Diagnostic>>>(
     };
     outcome.indexes.retain(|name| !existing.contains(name));
     outcome.label = label(design, &outcome.indexes, designs);
-    let agreement = match workload.task {
-        Task::Question(question) => question.agreement,
+    let question = match workload.task {
+        Task::Question(question) => question,
         Task::Statements(scripts) => {
             outcome.measurements = measure_statements(scripts, &mut database)?;
             return Ok(vec![outcome]);
@@ -236,7 +236,7 @@ fn measure<E: From<Error> + From<Box<Diagnostic>>>(
         };
         Ok(Outcome {
             label,
-            measurements: vec![it.measure::<E>(agreement, &mut database)?],
+            measurements: vec![it.measure::<E>(question, &mut database)?],
             ..outcome.clone()
         })
     });

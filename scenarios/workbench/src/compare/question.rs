@@ -54,11 +54,11 @@ impl Formulation {
     /// caches cold.
     pub(super) fn measure<E: From<Error> + From<Box<Diagnostic>>>(
         &self,
-        agreement: Agreement,
+        question: &Question,
         database: &mut Database<'_>,
     ) -> Result<Measurement, E> {
         let script = &self.script;
-        let mut digest = AnswerDigest::new(script.language().unwrap_or(Language::Sql), agreement);
+        let mut digest = AnswerDigest::new(script.language().unwrap_or(Language::Sql), question);
         let (mut total, mut parts) = (Report::default(), Vec::new());
         database.start_cold()?;
         for statement in script.statements() {

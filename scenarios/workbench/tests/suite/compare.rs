@@ -179,3 +179,10 @@ fn a_whole_profile_is_cheapest_as_a_document_and_must_be_complete() {
     let reads = |index: usize| comparison.outcomes[index].measurements[0].report.cost.reads;
     assert!(2 * reads(2) < reads(0).min(reads(1)), "{text}");
 }
+
+#[test]
+fn answers_in_sql_are_compared_column_by_column() {
+    let sql = "SELECT 10 AS lo, 20 AS hi";
+    assert!(ask_own(&[sql, "VALUES (10, 20)"]).agrees());
+    assert!(!ask_own(&[sql, "SELECT 20 AS lo, 10 AS hi"]).agrees());
+}
