@@ -257,16 +257,16 @@ impl Runner<'_, '_> {
             match (aggregate.kind, &self.reduce) {
                 _ if aggregate.is_distinct => Err(no_combiner("an aggregate with DISTINCT")),
                 (AggregateKind::Count, _) => Ok(Value::Integer(values.len() as i64)),
-                (AggregateKind::Min | AggregateKind::Max, _) => Ok(merged(aggregate.kind, values)),
+                (AggregateKind::Min | AggregateKind::Max, _) => merged(aggregate.kind, values),
                 // An exact total and a count make the result independent of the partitions.
-                (AggregateKind::Sum | AggregateKind::Average, _) => {
+                (AggregateKind::Sum | AggregateKind::WideningSum | AggregateKind::Average, _) => {
                     let mut sum = RunningSum::default();
                     values.iter().for_each(|it| sum.add(it, 1));
                     Ok(Value::text(&sum.to_string()))
                 }
                 (AggregateKind::Collect, Some(reduce)) => {
                     let document =
-                        (reduce.function)(&[key[0].clone(), merged(aggregate.kind, values)])?;
+                        (reduce.function)(&[key[0].clone(), merged(aggregate.kind, values)?])?;
                     let path = [document, Value::text("value")].map(Expr::Constant);
                     Ok(exec::constant(&Expr::Call(Function::JsonAt, path.into()))
                         .unwrap_or_default())
@@ -278,9 +278,7 @@ impl Runner<'_, '_> {
 
     fn reduce(&mut self, pairs: &[Vec<Value>], are_combined: bool) -> Result<Pairs> {
         if are_combined {
-            return self.for_each_key(pairs, |aggregate, _, values| {
-                Ok(merged(aggregate.kind, values))
-            });
+            return self.for_each_key(pairs, |aggregate, _, values| merged(aggregate.kind, values));
         }
         let mut group = self.group.clone();
         let mut columns = Vec::new();
@@ -340,7 +338,7 @@ impl Runner<'_, '_> {
 }
 
 /// Merges the partial results of one key.
-fn merged(kind: AggregateKind, partials: &[&Value]) -> Value {
+fn merged(kind: AggregateKind, partials: &[&Value]) -> Result<Value> {
     let partials = partials.iter().copied();
     let sum = || {
         let mut total = RunningSum::default();
@@ -349,10 +347,11 @@ fn merged(kind: AggregateKind, partials: &[&Value]) -> Value {
         }
         total
     };
-    match kind {
+    Ok(match kind {
         AggregateKind::Count => Value::Integer(partials.filter_map(Value::as_integer).sum()),
-        AggregateKind::Sum => sum().sum(),
-        AggregateKind::Average => sum().average(),
+        AggregateKind::Sum => sum().sum()?,
+        AggregateKind::WideningSum => sum().widening_sum()?,
+        AggregateKind::Average => sum().average()?,
         AggregateKind::Min => partials.min().cloned().unwrap_or_default(),
         AggregateKind::Max => partials.max().cloned().unwrap_or_default(),
         _ => Value::Json(
@@ -362,7 +361,7 @@ fn merged(kind: AggregateKind, partials: &[&Value]) -> Value {
             )
             .into(),
         ),
-    }
+    })
 }
 
 /// Returns the grouping that is closest to the tables. `reduce` gets the function that is applied to

@@ -235,7 +235,7 @@ fn calculate(operator: Arithmetic, operands: &[Operand], len: usize) -> Result<O
         return Ok(results.into());
     }
     apply(operands, len, |pair| {
-        Ok(functions::arithmetic(operator, &pair[0], &pair[1]))
+        functions::arithmetic(operator, &pair[0], &pair[1])
     })
 }
 

@@ -10,7 +10,7 @@ use super::{dates, eval, json, library};
 use crate::plan::{Arithmetic, Function};
 use crate::store::text::TextQuery;
 use crate::value::Rounding;
-use crate::{Error, Result, Value};
+use crate::{Decimal, Error, Result, Type, Value};
 
 /// Returns whether a value counts as true, or `None` if it is NULL.
 pub(super) fn truth(value: &Value) -> Option<bool> {
@@ -59,10 +59,6 @@ fn integer(value: &Value) -> i64 {
     }
 }
 
-fn real(value: &Value) -> f64 {
-    number(value).as_real().unwrap_or(0.0)
-}
-
 pub(super) fn text(value: &Value) -> Cow<'_, str> {
     value
         .as_text()
@@ -71,7 +67,7 @@ pub(super) fn text(value: &Value) -> Cow<'_, str> {
 
 /// Returns `None` on overflow and on division by zero.
 #[inline]
-pub(super) fn integer_arithmetic(operator: Arithmetic, a: i64, b: i64) -> Option<i64> {
+pub(crate) fn integer_arithmetic(operator: Arithmetic, a: i64, b: i64) -> Option<i64> {
     match operator {
         Arithmetic::Add => a.checked_add(b),
         Arithmetic::Subtract => a.checked_sub(b),
@@ -81,33 +77,63 @@ pub(super) fn integer_arithmetic(operator: Arithmetic, a: i64, b: i64) -> Option
     }
 }
 
-pub(crate) fn arithmetic(operator: Arithmetic, a: &Value, b: &Value) -> Value {
+/// Returns NULL for a NULL operand and for a division by zero, and fails on overflow.
+pub(crate) fn arithmetic(operator: Arithmetic, a: &Value, b: &Value) -> Result<Value> {
     let (a, b) = (number(a), number(b));
-    if let (Value::Integer(a), Value::Integer(b)) = (&a, &b)
-        && let Some(result) = integer_arithmetic(operator, *a, *b)
-    {
-        return Value::Integer(result);
-    }
-    if let (Value::Decimal(_), Value::Decimal(_) | Value::Integer(_))
-    | (Value::Integer(_), Value::Decimal(_)) = (&a, &b)
-        && let Some((a, b)) = a.as_decimal().zip(b.as_decimal())
-        && let Some(result) = a.calculate(operator, b)
-    {
-        return Value::Decimal(result);
-    }
-    let (Some(x), Some(y)) = (a.as_real(), b.as_real()) else {
-        return Value::Null;
-    };
-    Value::real(match operator {
-        Arithmetic::Add => x + y,
-        Arithmetic::Subtract => x - y,
-        Arithmetic::Multiply => x * y,
-        Arithmetic::Divide => x / y,
-        Arithmetic::Remainder => {
-            let remainder = integer_arithmetic(operator, integer(&a), integer(&b));
-            remainder.map_or(f64::NAN, |it| it as f64)
+    let exact = || a.as_decimal()?.calculate(operator, b.as_decimal()?);
+    let (kind, result) = match (&a, &b) {
+        (Value::Null, _) | (_, Value::Null) => return Ok(Value::Null),
+        (Value::Integer(a), Value::Integer(b)) => (
+            Type::Integer,
+            integer_arithmetic(operator, *a, *b).map(Value::Integer),
+        ),
+        (Value::Real(_), _) | (_, Value::Real(_)) => {
+            // A remainder uses the digits as they are written, so that 0.3 % 0.1 is 0.
+            let remainder = (operator == Arithmetic::Remainder).then(exact).flatten();
+            let rounded = || {
+                real_arithmetic(
+                    operator,
+                    a.as_real().unwrap_or(0.0),
+                    b.as_real().unwrap_or(0.0),
+                )
+            };
+            (
+                Type::Real,
+                Value::finite(remainder.map_or_else(rounded, Decimal::to_real)),
+            )
         }
+        _ => (Type::Decimal, exact().map(Value::Decimal)),
+    };
+    match result {
+        Some(result) => Ok(result),
+        None if b == 0.into() => Ok(Value::Null),
+        None => Err(overflow(&format!("{a}{}{b}", operator.symbol()), kind)),
+    }
+}
+
+pub(crate) fn real_arithmetic(operator: Arithmetic, a: f64, b: f64) -> f64 {
+    match operator {
+        Arithmetic::Add => a + b,
+        Arithmetic::Subtract => a - b,
+        Arithmetic::Multiply => a * b,
+        Arithmetic::Divide => a / b,
+        Arithmetic::Remainder => a % b,
+    }
+}
+
+/// Returns the error for a calculation whose result is too large for its type.
+#[cold]
+pub(crate) fn overflow(calculation: &str, kind: Type) -> Error {
+    Error::new(format!("{calculation} overflows")).expected(match kind {
+        Type::Integer => "an integer of at most 64 bits",
+        Type::Real => "a number between -1.79e308 and 1.79e308",
+        _ => kind.description(),
     })
+}
+
+/// Returns the error for an operator whose result would be infinite or NaN.
+pub(crate) fn not_finite(a: &Value, symbol: &str, b: &Value) -> Error {
+    Error::new(format!("{a}{symbol}{b} is infinite or undefined")).expected("a finite number")
 }
 
 /// Applies a function.
@@ -125,15 +151,13 @@ pub(super) fn call(function: Function, arguments: &[Value]) -> Result<Value> {
         Function::NullIf => first.clone(),
         _ if arguments.iter().any(Value::is_null) => Value::Null,
         Function::Abs => match number(first) {
-            Value::Integer(integer) if integer != i64::MIN => Value::Integer(integer.abs()),
-            other @ Value::Decimal(_) if other < 0.into() => {
-                arithmetic(Arithmetic::Subtract, &0.into(), &other)
-            }
-            other @ Value::Decimal(_) => other,
-            other => Value::real(real(&other).abs()),
+            signed if signed < 0.into() => arithmetic(Arithmetic::Subtract, &0.into(), &signed)?,
+            unsigned => unsigned,
         },
         Function::Round => match library::numbers::round(arguments, Rounding::Nearest)? {
-            Value::Integer(integer) => Value::real(integer as f64),
+            Value::Integer(integer) if integer.unsigned_abs() <= 1 << 53 => {
+                Value::real(integer as f64)
+            }
             rounded => rounded,
         },
         Function::Length => Value::Integer(text_of(0).chars().count() as i64),

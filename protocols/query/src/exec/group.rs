@@ -7,9 +7,9 @@ use super::eval::Frame;
 use super::keys::{KeyTable, first_rows};
 use super::sum::Sums;
 use super::{ENOUGH, Executor, Flow, MORE, Output};
-use crate::Value;
 use crate::batch::{Batch, Numbers, Vector, gather};
 use crate::plan::{Aggregate, AggregateKind, Group};
+use crate::{Result, Value};
 
 /// The groups of one grouping set.
 struct Grouping<'p> {
@@ -59,7 +59,7 @@ impl<'p, 'd> Executor<'p, 'd> {
         let mut flow = MORE;
         for grouping in groupings {
             if self
-                .emit(&grouping.finish(group.keys.len()), 0, output)?
+                .emit(&grouping.finish(group.keys.len())?, 0, output)?
                 .is_break()
             {
                 flow = ENOUGH;
@@ -107,7 +107,7 @@ impl<'p> Grouping<'p> {
         }
     }
 
-    fn finish(self, key_count: usize) -> Batch {
+    fn finish(self, key_count: usize) -> Result<Batch> {
         let len = if self.set.is_empty() {
             1
         } else {
@@ -121,9 +121,9 @@ impl<'p> Grouping<'p> {
         for mut accumulator in self.accumulators {
             accumulator.resize(len);
             let values = (0..len).map(|group| accumulator.result(group, self.set));
-            columns.push(Arc::new(values.collect()));
+            columns.push(Arc::new(values.collect::<Result<_>>()?));
         }
-        Batch { columns, len }
+        Ok(Batch { columns, len })
     }
 
     fn size_bytes(&self) -> usize {
@@ -152,7 +152,9 @@ impl Accumulator {
     fn resize(&mut self, groups: usize) {
         match self.kind {
             AggregateKind::Count => self.counts.resize(groups, 0),
-            AggregateKind::Sum | AggregateKind::Average => self.sums.resize(groups),
+            AggregateKind::Sum | AggregateKind::WideningSum | AggregateKind::Average => {
+                self.sums.resize(groups)
+            }
             AggregateKind::Min | AggregateKind::Max => self.extremes.resize(groups, Value::Null),
             AggregateKind::Collect => self.lists.resize(groups, String::new()),
             AggregateKind::Grouping(_) => {}
@@ -187,7 +189,9 @@ impl Accumulator {
                     self.counts[group] += i64::from(!values.is_null(row));
                 }
             }
-            (AggregateKind::Sum | AggregateKind::Average, _) => self.sums.add_all(groups, values),
+            (AggregateKind::Sum | AggregateKind::WideningSum | AggregateKind::Average, _) => {
+                self.sums.add_all(groups, values)
+            }
             (AggregateKind::Min, _) => self.keep_extremes(rows, values, Ordering::Less),
             (AggregateKind::Max, _) => self.keep_extremes(rows, values, Ordering::Greater),
             (AggregateKind::Collect, _) => {
@@ -222,14 +226,15 @@ impl Accumulator {
         }
     }
 
-    fn result(&self, group: usize, set: &[usize]) -> Value {
-        match self.kind {
+    fn result(&self, group: usize, set: &[usize]) -> Result<Value> {
+        Ok(match self.kind {
             AggregateKind::Count => Value::Integer(self.counts[group]),
-            AggregateKind::Sum => self.sums.sum(group),
-            AggregateKind::Average => self.sums.average(group),
+            AggregateKind::Sum => self.sums.sum(group)?,
+            AggregateKind::WideningSum => self.sums.widening_sum(group)?,
+            AggregateKind::Average => self.sums.average(group)?,
             AggregateKind::Min | AggregateKind::Max => self.extremes[group].clone(),
             AggregateKind::Collect => Value::Json(format!("[{}]", self.lists[group]).into()),
             AggregateKind::Grouping(key) => Value::Integer(i64::from(!set.contains(&key))),
-        }
+        })
     }
 }

@@ -215,7 +215,7 @@ mod tests {
             use Arithmetic::{Add, Divide, Multiply, Remainder, Subtract};
             for operator in [Add, Subtract, Multiply, Divide, Remainder] {
                 check(calculate(operator, &operands, 3).as_ref(), &operands, |it| {
-                    functions::arithmetic(operator, &it[0], &it[1])
+                    functions::arithmetic(operator, &it[0], &it[1]).expect("a shortcut does not overflow")
                 });
             }
             for comparison in [Comparison::Less, Comparison::Equal, Comparison::GreaterOrEqual] {

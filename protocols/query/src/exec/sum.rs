@@ -8,10 +8,10 @@
 
 use std::fmt;
 
-use super::functions::{arithmetic, number};
+use super::functions::{arithmetic, number, overflow};
 use crate::batch::{Coding, Numbers, Vector};
 use crate::plan::Arithmetic;
-use crate::{Decimal, Value};
+use crate::{Decimal, Result, Type, Value};
 
 /// 2⁶⁴. Huge numbers are divided by this while they are added, so that no partial sum overflows.
 const SCALE: f64 = 18_446_744_073_709_551_616.0;
@@ -104,30 +104,38 @@ impl Sums {
         self.totals[group].1 += 1;
     }
 
-    /// Returns a real number if any of the values was one, or if the sum is too large for their type.
-    pub(super) fn sum(&self, group: usize) -> Value {
+    /// Returns a real number if any of the values was one. Fails if the sum is too large for its type.
+    pub(super) fn sum(&self, group: usize) -> Result<Value> {
         if let (0, Some(scale), Some(&(units, 1..))) =
             (self.totals[group].1, self.scale, self.units.get(group))
             && let Some(sum) = Decimal::new(units, scale)
         {
-            return Value::Decimal(sum);
+            return Ok(Value::Decimal(sum));
         }
         let (whole, fractions) = self.exact_parts(group);
         let has_reals = |reals: &[Expansion; 2]| reals.iter().any(|it| !it.0.is_empty());
-        let exact = match fractions.count {
-            _ if self.count(group) == 0 => return Value::Null,
-            _ if self.reals.get(group).is_some_and(has_reals) => None,
-            0 => whole.try_into().ok().map(Value::Integer),
-            _ => fractions.plus(whole).map(Value::Decimal),
+        let (kind, sum) = match fractions.count {
+            _ if self.count(group) == 0 => return Ok(Value::Null),
+            _ if self.reals.get(group).is_some_and(has_reals) => {
+                (Type::Real, Value::finite(self.real(group)))
+            }
+            0 => (Type::Integer, whole.try_into().ok().map(Value::Integer)),
+            _ => (Type::Decimal, fractions.plus(whole).map(Value::Decimal)),
         };
-        exact.unwrap_or_else(|| Value::real(self.real(group)))
+        sum.ok_or_else(|| overflow("the sum", kind))
     }
 
-    pub(super) fn average(&self, group: usize) -> Value {
+    /// As [`Sums::sum`], but a sum that is too large for an integer or a decimal is a real number.
+    pub(super) fn widening_sum(&self, group: usize) -> Result<Value> {
+        self.sum(group)
+            .or_else(|error| Value::finite(self.real(group)).ok_or(error))
+    }
+
+    pub(super) fn average(&self, group: usize) -> Result<Value> {
         let count = self.count(group);
-        match self.sum(group) {
+        match self.widening_sum(group)? {
             sum @ Value::Decimal(_) => arithmetic(Arithmetic::Divide, &sum, &(count as i64).into()),
-            _ => Value::real(self.real(group) / count as f64),
+            _ => Ok(Value::real(self.real(group) / count as f64)),
         }
     }
 
@@ -222,11 +230,15 @@ impl RunningSum {
         self.count
     }
 
-    pub(crate) fn sum(&self) -> Value {
+    pub(crate) fn sum(&self) -> Result<Value> {
         self.as_group().sum(0)
     }
 
-    pub(crate) fn average(&self) -> Value {
+    pub(crate) fn widening_sum(&self) -> Result<Value> {
+        self.as_group().widening_sum(0)
+    }
+
+    pub(crate) fn average(&self) -> Result<Value> {
         self.as_group().average(0)
     }
 

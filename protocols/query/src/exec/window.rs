@@ -153,7 +153,7 @@ impl Pass<'_> {
             WindowKind::NthValue => {
                 value_at(self.positive(1, row)?.and_then(|it| frame().nth(it - 1)))
             }
-            WindowKind::Aggregate(kind) => slider.move_to(frame(), kind, &self.operands[0]),
+            WindowKind::Aggregate(kind) => slider.move_to(frame(), kind, &self.operands[0])?,
         })
     }
 
@@ -228,9 +228,14 @@ fn tile(row: usize, rows: usize, tiles: usize) -> usize {
 }
 
 impl Slider {
-    fn move_to(&mut self, frame: Range<usize>, kind: AggregateKind, values: &Vector) -> Value {
+    fn move_to(
+        &mut self,
+        frame: Range<usize>,
+        kind: AggregateKind,
+        values: &Vector,
+    ) -> Result<Value> {
         if let Some(result) = self.result.as_ref().filter(|_| frame == self.rows) {
-            return result.clone();
+            return Ok(result.clone());
         }
         let is_forward =
             (self.rows.start..=self.rows.end).contains(&frame.start) && frame.end >= self.rows.end;
@@ -265,14 +270,14 @@ impl Slider {
             self.candidates.pop_front();
         }
         self.rows = frame;
-        self.result.insert(self.compute(kind, values)).clone()
+        Ok(self.result.insert(self.compute(kind, values)?).clone())
     }
 
-    fn compute(&self, kind: AggregateKind, values: &Vector) -> Value {
-        match kind {
+    fn compute(&self, kind: AggregateKind, values: &Vector) -> Result<Value> {
+        Ok(match kind {
             AggregateKind::Count => self.sum.count().into(),
-            AggregateKind::Sum => self.sum.sum(),
-            AggregateKind::Average => self.sum.average(),
+            AggregateKind::Sum => self.sum.sum()?,
+            AggregateKind::Average => self.sum.average()?,
             AggregateKind::Min | AggregateKind::Max => self
                 .candidates
                 .front()
@@ -282,7 +287,9 @@ impl Slider {
                 let items = Vec::from_iter(known.map(|it| values.get(it).to_json()));
                 Value::Json(format!("[{}]", items.join(",")).into())
             }
-            AggregateKind::Grouping(_) => unreachable!("a window has no grouping sets"),
-        }
+            AggregateKind::Grouping(_) | AggregateKind::WideningSum => {
+                unreachable!("no window has {kind:?}")
+            }
+        })
     }
 }

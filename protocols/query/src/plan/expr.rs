@@ -39,8 +39,8 @@ pub(crate) enum Comparison {
     GreaterOrEqual,
 }
 
-/// An arithmetic operator. Integers give an integer, and decimals a decimal, or a real number if
-/// that would overflow. Division by zero gives NULL.
+/// An arithmetic operator. Integers give an integer, and decimals a decimal. An overflow is an
+/// error. Division by zero gives NULL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Arithmetic {
     Add,
@@ -134,6 +134,8 @@ impl Aggregate {
 pub(crate) enum AggregateKind {
     Count,
     Sum,
+    /// As `Sum`, but integers whose sum overflows give a real number instead of an error.
+    WideningSum,
     Average,
     Min,
     Max,

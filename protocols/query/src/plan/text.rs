@@ -85,7 +85,7 @@ impl Variables {
     pub(crate) fn show_aggregate(&self, aggregate: &Aggregate) -> String {
         let name = match aggregate.kind {
             AggregateKind::Count => "count",
-            AggregateKind::Sum => "sum",
+            AggregateKind::Sum | AggregateKind::WideningSum => "sum",
             AggregateKind::Average => "avg",
             AggregateKind::Min => "min",
             AggregateKind::Max => "max",
@@ -158,7 +158,7 @@ impl Comparison {
 }
 
 impl Arithmetic {
-    fn symbol(self) -> &'static str {
+    pub(crate) fn symbol(self) -> &'static str {
         match self {
             Self::Add => " + ",
             Self::Subtract => " - ",

@@ -146,7 +146,9 @@ impl<'a> Binder<'a> {
             (AggregateKind::Average, _) | (AggregateKind::Sum, Some(Type::Real)) => {
                 Some(Type::Real)
             }
-            (AggregateKind::Sum | AggregateKind::Collect, _) => Some(Type::Any),
+            (AggregateKind::Sum | AggregateKind::WideningSum | AggregateKind::Collect, _) => {
+                Some(Type::Any)
+            }
             (AggregateKind::Min | AggregateKind::Max, kind) => kind,
         }
     }

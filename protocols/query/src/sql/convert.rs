@@ -33,7 +33,8 @@ impl<'a> Binder<'a> {
                     Value::parse_exact_number
                 };
                 parse(&[sign, digits].concat()).ok_or_else(|| {
-                    let error = Error::new("this number is too large").expected("at most 1.79e308");
+                    let error = Error::new("this number is too large or too long")
+                        .expected("at most 1.79e308, with at most 28 digits");
                     error.at(literal.span.range())
                 })?
             }

@@ -61,12 +61,13 @@ impl Value {
 
     /// Creates a real number, or NULL if `number` is infinite or not a number.
     pub fn real(number: f64) -> Self {
-        if number.is_finite() {
-            // Adding zero turns -0.0 into 0.0.
-            Self::Real(number + 0.0)
-        } else {
-            Self::Null
-        }
+        Self::finite(number).unwrap_or_default()
+    }
+
+    /// Creates a real number, unless `number` is infinite or not a number.
+    pub(crate) fn finite(number: f64) -> Option<Self> {
+        // Adding zero turns -0.0 into 0.0.
+        number.is_finite().then_some(Self::Real(number + 0.0))
     }
 
     /// Creates a JSON value, or returns `None` if `text` is not valid JSON. The order of fields and
@@ -91,16 +92,29 @@ impl Value {
         integer.or_else(|| real().map(Self::real))
     }
 
-    /// As [`Value::parse_number`], but gives a decimal if a real number would lose digits.
+    /// As [`Value::parse_number`], but gives a decimal if a real number would lose digits, and
+    /// `None` if a decimal would lose them too.
     pub(crate) fn parse_exact_number(text: &str) -> Option<Self> {
         let number = Self::parse_number(text)?;
-        let is_long = matches!(number, Self::Real(_)) && text.len() > 15;
-        let exact = is_long.then(|| Decimal::parse(text)).flatten();
-        Some(
-            exact
-                .filter(|it| Some(*it) != number.as_decimal())
-                .map_or(number, Self::Decimal),
-        )
+        let (&Self::Real(real), 16..) = (&number, text.len()) else {
+            return Some(number);
+        };
+        match Decimal::parse(text) {
+            Some(exact) if Some(exact) != number.as_decimal() => Some(Self::Decimal(exact)),
+            None if Self::loses_digits(text, real) => None,
+            _ => Some(number),
+        }
+    }
+
+    /// Returns whether `text` has digits that `real`, the number nearest to it, does not keep. Up to
+    /// 17 digits are how programs print a real number, and more may be its exact value.
+    pub fn loses_digits(text: &str, real: f64) -> bool {
+        text.len() > 17 && {
+            let digits = significant_digits(text);
+            // No real number has more than 767 digits.
+            let printed = || format!("{real:.0$e}", digits.len().min(767) - 1);
+            digits.len() > 17 && digits != significant_digits(&printed())
+        }
     }
 
     /// Returns whether two values are equal and are also printed alike.
@@ -202,6 +216,13 @@ impl Value {
             None => self.literal(),
         }
     }
+}
+
+/// Returns the digits of a number before its exponent, without the zeros at either end.
+pub(crate) fn significant_digits(number: &str) -> String {
+    let mantissa = number.split(['e', 'E']).next().unwrap_or_default();
+    let digits: String = mantissa.chars().filter(char::is_ascii_digit).collect();
+    digits.trim_matches('0').to_owned()
 }
 
 /// Returns the [`Value::stable_hash`] of an integer.

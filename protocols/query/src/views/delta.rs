@@ -134,7 +134,7 @@ impl<'q> Delta<'q> {
         let groups = remaining
             .iter()
             .map(|it| it.values(&self.query.aggregates, set));
-        let output = self.query.output_for(groups.collect());
+        let output = self.query.output_for(groups.collect::<Result<_>>()?);
         let rows = rows_of(store, output, &self.query.variables)?;
 
         let (mut updated, mut inserted) = (Vec::new(), Vec::new());
@@ -207,18 +207,18 @@ fn add_stored_totals(
 
 impl Change {
     /// Returns the group's keys and the results of its aggregates.
-    fn values(&self, aggregates: &[AggregateKind], set: &[usize]) -> Vec<Expr> {
+    fn values(&self, aggregates: &[AggregateKind], set: &[usize]) -> Result<Vec<Expr>> {
         let mut values = self.keys.clone();
         for (kind, sum) in aggregates.iter().zip(&self.totals.sums) {
             values.push(match kind {
                 AggregateKind::Count => sum.count().into(),
-                AggregateKind::Sum => sum.sum(),
-                AggregateKind::Average => sum.average(),
+                AggregateKind::Sum => sum.sum()?,
+                AggregateKind::Average => sum.average()?,
                 AggregateKind::Grouping(key) => i64::from(!set.contains(key)).into(),
                 _ => unreachable!("{kind:?} is refused"),
             });
         }
-        values.into_iter().map(Expr::Constant).collect()
+        Ok(values.into_iter().map(Expr::Constant).collect())
     }
 }
 

@@ -147,3 +147,17 @@ fn a_combiner_saves_pairs_and_exposes_a_reduce_that_cannot_run_twice() {
         assert!(error.message.contains(reason), "{text}: {error}");
     }
 }
+
+#[test]
+fn a_sum_that_overflows_is_an_error_with_and_without_a_combiner() {
+    let mut disk = SimDisk::new(DiskConfig::default());
+    let mut database = Database::open(&mut disk, Options::default()).unwrap();
+    let set_up = "CREATE TABLE t (n INTEGER); INSERT INTO t VALUES (9223372036854775807), (1)";
+    database.execute(set_up).unwrap();
+    for combines in [false, true] {
+        let mut cluster = Cluster::new(2);
+        cluster.combines = combines;
+        let error = run(&mut database, "SELECT sum(n) FROM t", &cluster).unwrap_err();
+        assert_eq!(error.message, "the sum overflows");
+    }
+}

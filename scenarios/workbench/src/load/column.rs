@@ -133,9 +133,10 @@ impl Profile {
         self.has_groups |= point.is_some() && has_groups(text);
         if point.is_some() || comma.is_some() {
             self.dates.add_number(excerpt);
-            if let Some(Number::Real(real)) = point {
-                self.add_real(text, real, excerpt);
+            if let Some(Number::Real(_)) = point {
+                self.add_real(text, excerpt);
             }
+            self.check_digits(text, point.or(comma), excerpt);
         } else if is_marker(text) {
             self.missing += 1;
             self.markers.insert(text.to_owned());
@@ -148,14 +149,21 @@ impl Profile {
         self.add_readings([point, comma].map(|it| it.filter(|_| !is_code)), excerpt);
     }
 
-    /// Checks whether a field loses anything as a real number.
-    fn add_real(&mut self, text: &str, real: f64, excerpt: &dyn Fn() -> Excerpt) {
-        let Some((_, fraction)) = text.split_once('.') else {
+    /// Checks whether a value has more digits than a real number keeps.
+    fn check_digits(&mut self, text: &str, number: Option<Number>, excerpt: &dyn Fn() -> Excerpt) {
+        if matches!(number, Some(Number::Real(real)) if Value::loses_digits(text, real)) {
+            self.lossy.get_or_insert_with(excerpt);
+        }
+    }
+
+    /// Checks whether the spelling of a field matters, which a real number would not keep.
+    fn add_real(&mut self, text: &str, excerpt: &dyn Fn() -> Excerpt) {
+        if !text.contains('.') {
             if text.bytes().all(|it| it.is_ascii_digit() || it == b'E') {
                 self.exponent.get_or_insert_with(excerpt);
             }
             return;
-        };
+        }
         let short = text.trim_end_matches('0');
         if !self.fractions.contains_key(short) && self.fractions.len() < FRACTIONS_MAX {
             self.fractions.insert(short.to_owned(), text.len());
@@ -168,10 +176,7 @@ impl Profile {
                 .fractions
                 .get(short)
                 .is_some_and(|it| *it != text.len());
-        // Up to 17 digits are how programs print a real number, and more may be its exact value.
-        let is_rounded = short.trim_start_matches(['-', '0', '.']).len() > 18
-            && format!("{real:.0$}", fraction.len()) != text;
-        if is_plain && (collides || is_rounded) {
+        if is_plain && collides {
             self.lossy.get_or_insert_with(excerpt);
         }
     }
@@ -220,6 +225,7 @@ impl Profile {
         }
         let number = Decimal::Point.parse(json);
         self.near_numbers += u64::from(number == Some(Number::HugeInteger));
+        self.check_digits(json, number, excerpt);
         self.add_readings([number; 2], excerpt);
     }
 

@@ -1,7 +1,7 @@
 //! Loading files as people save them, and rejecting bad ones with their position.
 
 use seedbed_workbench::load::{self, DateOrder, Decimal, LoadError, Survey, table_name};
-use seedbed_workbench::query::{Database, Options};
+use seedbed_workbench::query::{Database, Language, Options, Rows};
 use seedbed_workbench::{advice, simulated_disk};
 
 use crate::{answer, literals, with_database};
@@ -495,16 +495,20 @@ fn sql_and_document_statements_see_each_others_changes() {
     let changes = [
         "INSERT INTO t VALUES (3, 'new', NULL); UPDATE t SET a = 'set' WHERE _id = 1",
         "DELETE FROM t WHERE _id = 'z'; ALTER TABLE t ADD COLUMN d INTEGER DEFAULT 0",
-        "db.t.createIndex({a: 1}); db.t.replaceOne({_id: 2}, {a: ['set'], e: 1})",
-        "db.t.insertOne({a: 'set', d: 'none'})",
+        "db.t.createIndex({a: 1}); db.t.replaceOne({_id: 2}, {a: 7, e: 1})",
+        "db.t.insertOne({a: 'set', d: 4})",
     ];
     assert_eq!(
         after(&[&changes[..], &["SELECT * FROM t WHERE _id > 1"]].concat()),
-        "2 NULL NULL 0; 3 new NULL 0; 4 set NULL NULL"
+        "2 7 NULL 0; 3 new NULL 0; 4 set NULL 4"
     );
     assert_eq!(
         after(&[&changes[..], &["db.t.find({a: 'set'}, {b: 0})"]].concat()),
-        r#"{"_id":1,"a":"set","d":0}; {"_id":2,"a":["set"],"d":0,"e":1}; {"_id":4,"a":"set","d":"none"}"#
+        r#"{"_id":1,"a":"set","d":0}; {"_id":4,"a":"set","d":4}"#
+    );
+    assert_eq!(
+        after(&[&changes[..], &["db.t.find({a: {$gt: 6}})"]].concat()),
+        r#"{"_id":2,"a":7,"d":0,"e":1}"#
     );
     refuses("", "{\"_id\":1}\n{\"_id\":1}\n", &["2:8:", "primary key"]);
 }
@@ -687,6 +691,12 @@ fn a_guess_needs_evidence_from_the_whole_file() {
             "line 3 has `1.10`, which a number",
         ),
         ("a\n0.12345678901234567890123\n", "a TEXT", "which a number"),
+        ("{\"a\": 1234567890123456.78}", "a TEXT", "which a number"),
+        (
+            "{\"a\": 0.10000000000000001}\n{\"a\": 1.2345678901234567e-30}",
+            "a REAL",
+            "",
+        ),
         ("a\n1E5\n200\n", "a TEXT", "line 2 has `1E5`"),
         ("a,b\n1E5,1.50\n2.5,1.0\n3,1\n", "a REAL, b REAL", ""),
         (
@@ -720,4 +730,23 @@ fn a_guess_needs_evidence_from_the_whole_file() {
         assert!(outcome.notes.contains(note), "{text}: {}", outcome.notes);
     }
     refuses("", "```csv\na,b\n1,2\n```\n", &["Markdown fence"]);
+}
+
+#[test]
+fn a_document_cannot_hide_a_value_from_its_column() {
+    let source = chunks(br#"{"_id":1,"a":1}"#);
+    with_database("", |database| {
+        let survey = Survey::new("t.json", &source, None).unwrap();
+        survey.load(database, "t", &source).unwrap();
+        for change in [
+            "db.t.updateOne({_id: 1}, {$set: {a: 1.5}})",
+            "db.t.insertOne({a: 'one'})",
+        ] {
+            let statement = &Language::detect(change).parse(change).unwrap()[0];
+            let error = database.run(statement, &mut Rows::default()).unwrap_err();
+            assert_eq!(error.expected.as_deref(), Some("an integer"), "{error}");
+        }
+        answer(database, "UPDATE t SET a = a + 1");
+        assert_eq!(answer(database, "db.t.find()"), r#"{"_id":1,"a":2}"#);
+    });
 }

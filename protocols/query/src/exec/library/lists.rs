@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 use super::dates::{in_range, interval, moment};
 use super::numbers::real;
 use super::{Builtin, integer};
-use crate::exec::functions::{check_length, text};
+use crate::exec::functions::{check_length, overflow, text};
 use crate::exec::{RunningSum, json};
 use crate::value::Moment;
 use crate::{Error, Interval, Result, Type, Value};
@@ -133,15 +133,16 @@ fn array(items: impl Iterator<Item = String>) -> Value {
 fn variance(numbers: &Value, lost: i64) -> Result<f64> {
     let (mut sum, mut squares) = (RunningSum::default(), RunningSum::default());
     json::elements(numbers).for_each(|it| sum.add(&it, 1));
-    let mean = sum.average().as_real().unwrap_or_default();
+    let mean = sum.average()?.as_real().unwrap_or_default();
     for number in json::elements(numbers) {
         let deviation = real(&number)? - mean;
-        squares.add(&Value::real(deviation * deviation), 1);
+        let square = Value::finite(deviation * deviation);
+        squares.add(
+            &square.ok_or_else(|| overflow("the variance", Type::Real))?,
+            1,
+        );
     }
-    let total = squares
-        .sum()
-        .as_real()
-        .filter(|_| squares.count() == sum.count());
+    let total = squares.sum()?.as_real();
     Ok(total.unwrap_or(f64::NAN) / (sum.count() - lost) as f64)
 }
 

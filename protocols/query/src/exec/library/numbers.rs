@@ -107,15 +107,11 @@ pub(crate) fn round(arguments: &[Value], rounding: Rounding) -> Result<Value> {
 }
 
 fn modulo(arguments: &[Value]) -> Result<Value> {
-    let (a, b) = (number(&arguments[0])?, number(&arguments[1])?);
-    if !matches!((&a, &b), (Value::Real(_), _) | (_, Value::Real(_))) {
-        return Ok(arithmetic(Arithmetic::Remainder, &a, &b));
-    }
-    let decimals = a.as_decimal().zip(b.as_decimal());
-    let exact = decimals.and_then(|(a, b)| a.calculate(Arithmetic::Remainder, b));
-    Ok(Value::real(
-        exact.map_or(real(&a)? % real(&b)?, Decimal::to_real),
-    ))
+    arithmetic(
+        Arithmetic::Remainder,
+        &number(&arguments[0])?,
+        &number(&arguments[1])?,
+    )
 }
 
 fn power(arguments: &[Value]) -> Result<Value> {
@@ -123,7 +119,7 @@ fn power(arguments: &[Value]) -> Result<Value> {
     finite("power", arguments, result)
 }
 
-fn finite(name: &str, arguments: &[Value], result: f64) -> Result<Value> {
+pub(crate) fn finite(name: &str, arguments: &[Value], result: f64) -> Result<Value> {
     if result.is_finite() {
         return Ok(Value::real(result));
     }

@@ -1,4 +1,4 @@
-//! The functions and operators that the plan does not have. An operand of the wrong type gives null.
+//! The functions and operators that the plan does not have. Arithmetic on a wrong type is an error.
 
 use std::cmp::Ordering;
 use std::ops::RangeInclusive;
@@ -7,9 +7,10 @@ use seedbed_ordered::SortedSet;
 
 use super::graph::{Entity, LABEL, PROPERTIES};
 use super::values::{self, Shape, compare, equals, is_list, list, shape};
+use crate::exec::functions::{integer_arithmetic, not_finite, overflow, real_arithmetic};
 use crate::exec::json::{elements, extract_scalar, scalar};
 use crate::exec::library::numbers;
-use crate::plan::Expr;
+use crate::plan::{Arithmetic, Expr};
 use crate::value::Rounding;
 use crate::{Error, Result, Type, Value, exec};
 
@@ -66,11 +67,11 @@ fn operator(name: &str) -> Option<Function> {
         "ENDS WITH" => |it| truth(strings(it).map(|[a, b]| a.ends_with(b))),
         "CONTAINS" => |it| truth(strings(it).map(|[a, b]| a.contains(b))),
         "+" => add,
-        "-" => |it| Ok(arithmetic(it, i64::checked_sub, |a, b| a - b)),
-        "*" => |it| Ok(arithmetic(it, i64::checked_mul, |a, b| a * b)),
-        "/" => |it| Ok(arithmetic(it, i64::checked_div, |a, b| a / b)),
-        "%" => |it| Ok(arithmetic(it, i64::checked_rem, |a, b| a % b)),
-        "^" => |it| Ok(arithmetic(it, |_, _| None, libm::pow)),
+        "-" => |pair| arithmetic(Arithmetic::Subtract, pair),
+        "*" => |pair| arithmetic(Arithmetic::Multiply, pair),
+        "/" => |pair| arithmetic(Arithmetic::Divide, pair),
+        "%" => |pair| arithmetic(Arithmetic::Remainder, pair),
+        "^" => |pair| on_reals(" ^ ", pair, libm::pow),
         _ => return None,
     })
 }
@@ -78,14 +79,21 @@ fn operator(name: &str) -> Option<Function> {
 /// Returns a function on numbers, or a conversion.
 fn on_scalars(name: &str) -> Option<Function> {
     Some(match name {
-        "ceil" => |it| Ok(real(&it[0], f64::ceil)),
-        "floor" => |it| Ok(real(&it[0], f64::floor)),
-        "sqrt" => |it| Ok(real(&it[0], libm::sqrt)),
+        "ceil" => |values| real("ceil", &values[0], f64::ceil),
+        "floor" => |values| real("floor", &values[0], f64::floor),
+        "sqrt" => |values| real("sqrt", &values[0], libm::sqrt),
         "round" => round,
-        "sign" => {
-            |it| Ok(number(&it[0]).map_or(Value::Null, |_| (it[0].cmp(&0.into()) as i64).into()))
-        }
-        "toInteger" => |it| Ok(converted(&it[0], Type::Integer)),
+        "sign" => |values| {
+            Ok(operand(&values[0])?
+                .map_or(Value::Null, |_| (values[0].cmp(&0.into()) as i64).into()))
+        },
+        "toInteger" => |values| match converted(&values[0], Type::Integer) {
+            Value::Null if !converted(&values[0], Type::Real).is_null() => Err(overflow(
+                &format!("toInteger({})", values[0].shown()),
+                Type::Integer,
+            )),
+            integer => Ok(integer),
+        },
         "toFloat" => |it| {
             Ok(only(
                 &converted(&it[0], Type::Real),
@@ -135,15 +143,11 @@ fn function(name: &str) -> Function {
             Ok(match shape(&it[0]) {
                 Shape::String(text) => Value::Integer(text.chars().count() as i64),
                 Shape::List(items) => Value::Integer(items.len() as i64),
-                _ => Value::Null,
+                _ => null_or_mismatch(&it[0], "a string or a list")?,
             })
         },
-        "toLower" => {
-            |it| Ok(string(&it[0]).map_or(Value::Null, |it| Value::text(&it.to_lowercase())))
-        }
-        "toUpper" => {
-            |it| Ok(string(&it[0]).map_or(Value::Null, |it| Value::text(&it.to_uppercase())))
-        }
+        "toLower" => |values| change_case(&values[0], str::to_lowercase),
+        "toUpper" => |values| change_case(&values[0], str::to_uppercase),
         "label" => |it| Ok(values::field(&it[0], LABEL)),
         "labels" => |it| match &it[0] {
             Value::Null => Ok(Value::Null),
@@ -156,7 +160,7 @@ fn function(name: &str) -> Function {
         },
         // The remaining functions adapt values to the plan's operators.
         "boolean" => |it| Ok(only(&it[0], matches!(it[0], Value::Boolean(_)))),
-        "number" => |it| Ok(only(&it[0], number(&it[0]).is_some())),
+        "number" => |values| operand(&values[0]).map(|_| values[0].clone()),
         "as_list" => |it| {
             if it[0].is_null() || is_list(&it[0]) {
                 Ok(it[0].clone())
@@ -209,20 +213,44 @@ fn number(value: &Value) -> Option<f64> {
         .filter(|_| !matches!(value, Value::Boolean(_)))
 }
 
-fn real(value: &Value, function: fn(f64) -> f64) -> Value {
-    number(value).map_or(Value::Null, |it| Value::real(function(it)))
+/// Returns no value for null, and an error for anything else.
+fn null_or_mismatch<T: Default>(value: &Value, expected: &str) -> Result<T> {
+    let error = || Error::new(format!("{} has the wrong type", value.shown())).expected(expected);
+    value.is_null().then(T::default).ok_or_else(error)
+}
+
+/// Returns a number, or `None` for null.
+fn operand(value: &Value) -> Result<Option<f64>> {
+    number(value).map_or_else(
+        || null_or_mismatch(value, "a number"),
+        |real| Ok(Some(real)),
+    )
+}
+
+fn change_case(value: &Value, change: fn(&str) -> String) -> Result<Value> {
+    string(value).map_or_else(
+        || null_or_mismatch(value, "a string"),
+        |text| Ok(Value::text(&change(text))),
+    )
+}
+
+fn real(name: &str, value: &Value, function: fn(f64) -> f64) -> Result<Value> {
+    operand(value)?.map_or(Ok(Value::Null), |real| {
+        numbers::finite(name, std::slice::from_ref(value), function(real))
+    })
 }
 
 /// As in Neo4j, a tie goes up when rounding to a whole number, and otherwise away from zero.
 fn round(arguments: &[Value]) -> Result<Value> {
-    match (number(&arguments[0]), arguments.get(1)) {
+    match (operand(&arguments[0])?, arguments.get(1)) {
         (Some(real), None | Some(Value::Integer(0))) => {
             Ok(Value::real(real.floor() + (real - real.floor()).round()))
         }
         (Some(real), Some(digits @ Value::Integer(_))) => {
             numbers::round(&[Value::real(real), digits.clone()], Rounding::Nearest)
         }
-        _ => Ok(Value::Null),
+        (Some(_), Some(digits)) => null_or_mismatch(digits, "an integer"),
+        (None, _) => Ok(Value::Null),
     }
 }
 
@@ -262,19 +290,25 @@ fn is_in(value: &Value, list: &Value) -> Option<bool> {
     result
 }
 
-/// Integers give an integer, or a real number if that would overflow.
-fn arithmetic(
-    pair: &[Value],
-    integer: fn(i64, i64) -> Option<i64>,
-    real: fn(f64, f64) -> f64,
-) -> Value {
-    if let [Value::Integer(a), Value::Integer(b)] = pair
-        && let Some(result) = integer(*a, *b)
-    {
-        return Value::Integer(result);
+/// Integers give an integer. An overflow and a division by zero are errors.
+fn arithmetic(operator: Arithmetic, pair: &[Value]) -> Result<Value> {
+    let symbol = operator.symbol();
+    match *pair {
+        [Value::Integer(a), Value::Integer(b)] => match integer_arithmetic(operator, a, b) {
+            Some(result) => Ok(Value::Integer(result)),
+            None if b == 0 => Err(Error::new(format!("{a}{symbol}0 divides by zero"))
+                .expected("a divisor other than 0")),
+            None => Err(overflow(&format!("{a}{symbol}{b}"), Type::Integer)),
+        },
+        _ => on_reals(symbol, pair, |a, b| real_arithmetic(operator, a, b)),
     }
-    let numbers = number(&pair[0]).zip(number(&pair[1]));
-    numbers.map_or(Value::Null, |(a, b)| Value::real(real(a, b)))
+}
+
+fn on_reals(symbol: &str, pair: &[Value], function: impl Fn(f64, f64) -> f64) -> Result<Value> {
+    let (Some(a), Some(b)) = (operand(&pair[0])?, operand(&pair[1])?) else {
+        return Ok(Value::Null);
+    };
+    Value::finite(function(a, b)).ok_or_else(|| not_finite(&pair[0], symbol, &pair[1]))
 }
 
 /// Adds numbers, or joins lists or strings.
@@ -295,7 +329,7 @@ fn add(pair: &[Value]) -> Result<Value> {
         let text = format!("{}{}", pair[0], pair[1]);
         values::check_size(text.len()).map(|()| Value::text(&text))
     } else {
-        Ok(arithmetic(pair, i64::checked_add, |a, b| a + b))
+        arithmetic(Arithmetic::Add, pair)
     }
 }
 

@@ -158,8 +158,10 @@ fn term(cursor: &mut Cursor<'_>, what: &str) -> Result<Term> {
     let span = cursor.span();
     let term = match cursor.literal()? {
         // A decimal column may hold more digits than a real number has.
-        Some(real @ Value::Real(_)) => {
-            Term::Constant(Value::parse_exact_number(cursor.text_from(span.start)).unwrap_or(real))
+        Some(Value::Real(_)) => {
+            let text: String = cursor.text_from(span.start).split_whitespace().collect();
+            let error = Error::new("this number is too long").expected("at most 28 digits");
+            Term::Constant(Value::parse_exact_number(&text).ok_or(error.at(span))?)
         }
         Some(value) => Term::Constant(value),
         None if cursor.is_at("[") => return Err(unsupported("a list", span)),

@@ -187,13 +187,18 @@ impl Table {
             };
             let column = &self.columns[position];
             let cell = kept(position, &name, json).or_else(|| cell(column.kind, &value, json));
-            let is_key = self.primary_key.contains(&position);
-            if cell.is_none() && (remainder.is_none() || is_key) {
-                return Err(self.misfit(&name, &value));
-            } else if column.name == name
-                || json::field(json::text(document), &column.name).is_none()
-            {
-                row[position] = cell.unwrap_or_default();
+            // A column of text holds a number or a boolean as its text, and the remainder keeps its type.
+            let takes_text = column.kind == Type::Text
+                && remainder.is_some()
+                && !self.primary_key.contains(&position);
+            let cell = cell
+                .or_else(|| (takes_text && value.as_text().is_none()).then(|| Value::text(json)));
+            if column.name == name || json::field(json::text(document), &column.name).is_none() {
+                // SQL would read NULL for a value that only the remainder holds.
+                row[position] = cell.ok_or_else(|| {
+                    self.misfit(&name, &value)
+                        .expected(column.kind.description())
+                })?;
             } else if remainder.is_none() {
                 return Err(self.misfit(&name, &value));
             }

@@ -242,27 +242,25 @@ fn calculate(name: &Name, mut values: Vec<Value>) -> Result<Value> {
     let fold = |start: i64, operator| {
         values
             .iter()
-            .fold(start.into(), |a, b| arithmetic(operator, &a, b))
+            .try_fold(start.into(), |a, b| arithmetic(operator, &a, b))
     };
     let other = values.iter().find(|it| !json::is_number(it));
-    Ok(match (operator, other) {
-        ("$min", _) => values.into_iter().min_by(json::compare).unwrap_or_default(),
-        ("$max", _) => values.into_iter().max_by(json::compare).unwrap_or_default(),
+    let result = match (operator, other) {
+        ("$min", _) => Ok(values.into_iter().min_by(json::compare).unwrap_or_default()),
+        ("$max", _) => Ok(values.into_iter().max_by(json::compare).unwrap_or_default()),
         ("$year" | "$month", _) => {
             let part = json::date_part(&values[0], if operator == "$year" { "%Y" } else { "%m" });
-            part.ok_or_else(|| misapplied(operator, &values[0], "a date", &name.span))?
-                .into()
+            part.map(Value::from)
+                .ok_or_else(|| misapplied(operator, &values[0], "a date", &name.span))
         }
         (_, Some(other)) => return Err(misapplied(operator, other, "a number", &name.span)),
         ("$add" | "$sum", _) => fold(0, Arithmetic::Add),
         ("$multiply", _) => fold(1, Arithmetic::Multiply),
-        ("$avg", _) => arithmetic(
-            Arithmetic::Divide,
-            &fold(0, Arithmetic::Add),
-            &(values.len() as i64).into(),
-        ),
+        ("$avg", _) if values.is_empty() => Ok(Value::Null),
+        ("$avg", _) => fold(0, Arithmetic::Add)
+            .and_then(|sum| arithmetic(Arithmetic::Divide, &sum, &(values.len() as i64).into())),
         ("$abs", _) => {
-            arithmetic(Arithmetic::Subtract, &0.into(), &values[0]).max(values[0].clone())
+            Ok(arithmetic(Arithmetic::Subtract, &0.into(), &values[0])?.max(values[0].clone()))
         }
         ("$subtract", _) => arithmetic(Arithmetic::Subtract, &values[0], &values[1]),
         _ if values[1] == 0.into() => {
@@ -270,18 +268,31 @@ fn calculate(name: &Name, mut values: Vec<Value>) -> Result<Value> {
         }
         ("$divide", _) => arithmetic(Arithmetic::Divide, &values[0], &values[1]),
         _ => arithmetic(Arithmetic::Remainder, &values[0], &values[1]),
-    })
+    };
+    result.map_err(|error| error.at(name.span.clone()))
 }
 
-/// Calculates as JavaScript does, so that 7 / 2 is 3.5. A result that is not finite is null.
-pub(super) fn arithmetic(operator: Arithmetic, a: &Value, b: &Value) -> Value {
-    json::whole(match (operator, a.as_real().zip(b.as_real())) {
-        (Arithmetic::Divide, Some((a, b))) => Value::real(a / b),
-        (Arithmetic::Remainder, Some((x, y))) if a.as_integer().and(b.as_integer()).is_none() => {
-            Value::real(x % y)
-        }
-        _ => functions::arithmetic(operator, a, b),
-    })
+/// Calculates with two numbers as JavaScript does, so that 7 / 2 is 3.5. Integers stay exact as far
+/// as they fit in 64 bits. A result that is not finite is an error.
+pub(super) fn arithmetic(operator: Arithmetic, a: &Value, b: &Value) -> Result<Value> {
+    let result = match operator {
+        Arithmetic::Divide => None,
+        Arithmetic::Remainder if a.as_integer().and(b.as_integer()).is_none() => None,
+        _ => functions::arithmetic(operator, a, b)
+            .ok()
+            .filter(|result| !result.is_null()),
+    };
+    let real = || {
+        Value::finite(functions::real_arithmetic(
+            operator,
+            a.as_real()?,
+            b.as_real()?,
+        ))
+    };
+    result
+        .or_else(real)
+        .map(json::whole)
+        .ok_or_else(|| functions::not_finite(a, operator.symbol(), b))
 }
 
 fn checked_array<'v>(name: &Name, value: &'v Value) -> Result<&'v str> {

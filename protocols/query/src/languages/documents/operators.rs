@@ -1,6 +1,6 @@
 //! JavaScript's operators and conversions.
 //!
-//! `None` is `undefined`. It also stands for `NaN` and the infinities, which JSON cannot hold.
+//! `None` is `undefined`. A result that would be `NaN` or infinite is an error, because JSON cannot hold it.
 
 use std::cmp::Ordering;
 
@@ -46,7 +46,7 @@ pub(super) fn members(json: &str) -> SortedMap<String, Value> {
 }
 
 /// Applies an operator with JavaScript's conversions. Objects are equal if their JSON is.
-pub(super) fn binary(symbol: &str, a: Option<&Value>, b: Option<&Value>) -> Option<Value> {
+pub(super) fn binary(symbol: &str, a: Option<&Value>, b: Option<&Value>) -> Result<Value> {
     let is_text = |it: Option<&Value>| it.is_some_and(|it| it.as_text().is_some());
     let is_nothing = |it: Option<&Value>| it.is_none_or(Value::is_null);
     let order = || {
@@ -57,10 +57,15 @@ pub(super) fn binary(symbol: &str, a: Option<&Value>, b: Option<&Value>) -> Opti
             Some(number(a)?.cmp(&number(b)?))
         }
     };
-    let calculate =
-        |operator| Some(arithmetic(operator, &number(a)?, &number(b)?)).filter(|it| !it.is_null());
+    let operand = |value| {
+        number(value).ok_or_else(|| {
+            let shown = value.map_or("undefined".to_owned(), Value::shown);
+            Error::new(format!("`{symbol}` is applied to {shown}")).expected("a number")
+        })
+    };
+    let calculate = |operator| arithmetic(operator, &operand(a)?, &operand(b)?);
     let truth = match symbol {
-        "+" if is_text(a) || is_text(b) => return Some(Value::text(&(string(a) + &string(b)))),
+        "+" if is_text(a) || is_text(b) => return Ok(Value::text(&(string(a) + &string(b)))),
         "+" => return calculate(Arithmetic::Add),
         "-" => return calculate(Arithmetic::Subtract),
         "*" => return calculate(Arithmetic::Multiply),
@@ -73,9 +78,9 @@ pub(super) fn binary(symbol: &str, a: Option<&Value>, b: Option<&Value>) -> Opti
         "===" => a.map(json::rank) == b.map(json::rank) && a == b,
         "==" if is_nothing(a) || is_nothing(b) => is_nothing(a) == is_nothing(b),
         "==" => order().is_some_and(Ordering::is_eq),
-        _ => !is_true(binary(&symbol.replace('!', "="), a, b).as_ref()),
+        _ => !is_true(Some(&binary(&symbol.replace('!', "="), a, b)?)),
     };
-    Some(Value::Boolean(truth))
+    Ok(Value::Boolean(truth))
 }
 
 pub(super) fn is_true(value: Option<&Value>) -> bool {

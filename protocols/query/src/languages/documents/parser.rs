@@ -296,7 +296,7 @@ fn wrapped(wrapper: &str, content: &Node) -> Result<Kind> {
         let known = WRAPPERS.iter().find(|it| it.0 == wrapper);
         content.expected(known.map_or("", |it| it.2))
     })?;
-    let is_long = matches!(Value::parse_exact_number(&json), Some(Value::Decimal(_)));
+    let is_long = Value::parse_exact_number(&json) != Value::parse_number(&json);
     match wrapper {
         "$date" => Ok(Kind::Date(scalar(&json))),
         "$numberDecimal" if is_long => Err(content.expected("a number of at most 15 digits")),

@@ -354,10 +354,16 @@ impl<'s> Call<'s> {
                     ("&&" | "||", [next], _) | ("?", [next, _], true) | ("?", [_, next], false) => {
                         self.evaluate(next)?
                     }
-                    (_, [second], _) => {
-                        binary(symbol, first.as_ref(), self.evaluate(second)?.as_ref())
-                    }
-                    _ => binary(symbol, Some(&0.into()), number(first.as_ref()).as_ref()),
+                    (_, [second], _) => Some(binary(
+                        symbol,
+                        first.as_ref(),
+                        self.evaluate(second)?.as_ref(),
+                    )?),
+                    _ => Some(binary(
+                        symbol,
+                        Some(&0.into()),
+                        number(first.as_ref()).as_ref(),
+                    )?),
                 }
             }
         })
@@ -387,7 +393,7 @@ impl<'s> Call<'s> {
                 // Adding strings joins them, which is done at once to take linear time.
                 let mut sum = Some(start);
                 while let Some(value) = values.next() {
-                    sum = binary("+", sum.as_ref(), Some(&value));
+                    sum = Some(binary("+", sum.as_ref(), Some(&value))?);
                     if let Some(Value::Text(text)) = &sum {
                         let rest: String = values.by_ref().map(|it| string(Some(&it))).collect();
                         sum = Some(Value::text(&format!("{text}{rest}")));

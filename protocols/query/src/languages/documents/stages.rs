@@ -178,7 +178,7 @@ impl Binder<'_> {
             |it: Option<Value>| it.map_or(Ok(Value::Null), |it| as_json(&json::canonical(it)?));
         let nullable = |it: Option<Value>| as_json(&it.unwrap_or_default());
         let (kind, convert, finish): (_, fn(_) -> _, Finish) = match &*name.text {
-            "$sum" => (AggregateKind::Sum, number, total),
+            "$sum" => (AggregateKind::WideningSum, number, total),
             "$avg" => (AggregateKind::Average, number, |it| {
                 json::whole(it.clone()).to_json()
             }),

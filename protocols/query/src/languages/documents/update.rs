@@ -187,10 +187,9 @@ fn calculate(operator: Arithmetic, json: &str, number: &Value, operand: &Value) 
     // A result with the maximum scale may have been rounded.
     let exact = exact.filter(|it| it.scale() < Decimal::DIGITS);
     let result = exact.map(|it| Value::Decimal(it.trimmed()));
-    match result.unwrap_or_else(|| arithmetic(operator, number, operand)) {
-        Value::Null => Err(Error::new("the result is too large for a number")),
-        result => Ok(result.to_json()),
-    }
+    Ok(result
+        .map_or_else(|| arithmetic(operator, number, operand), Ok)?
+        .to_json())
 }
 
 /// Returns an object or an array with the value at a path replaced or added.

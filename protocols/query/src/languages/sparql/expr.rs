@@ -179,13 +179,13 @@ impl Translator<'_> {
             }
             AggregateFunction::Sum | AggregateFunction::Avg => {
                 let (name, kind) = match function {
-                    AggregateFunction::Sum => ("sum", AggregateKind::Sum),
+                    AggregateFunction::Sum => ("sum", AggregateKind::WideningSum),
                     _ => ("avg", AggregateKind::Average),
                 };
                 let total = add(name, kind, by_value(argument.clone()));
                 let widest = add("type", AggregateKind::Max, numeric_type(argument));
-                Expr::custom("term", vec![total, widest], |it| {
-                    Ok(typed_total(&it[0], &it[1]).unwrap_or_default())
+                Expr::custom("term", vec![total, widest], move |cells| {
+                    Ok(typed_total(kind, &cells[0], &cells[1]).unwrap_or_default())
                 })
             }
             other => return Err(unsupported(&format!("`{other}`"))),
@@ -372,12 +372,14 @@ fn numeric_type(term: Expr) -> Expr {
 }
 
 /// Returns the term of a sum or an average, given the largest [`numeric_type`] in its group.
-fn typed_total(total: &Value, widest: &Value) -> Option<Value> {
+fn typed_total(aggregate: AggregateKind, total: &Value, widest: &Value) -> Option<Value> {
     let Some(widest) = widest.as_integer() else {
         return Some(Term::integer(0).cell());
     };
     match (*NUMERIC.get(widest as usize)?, total) {
         (Numeric::Integer, &Value::Integer(sum)) => Some(Term::integer(sum).cell()),
+        // The sum has overflowed.
+        (Numeric::Integer, _) if aggregate == AggregateKind::WideningSum => None,
         (kind, _) => functions::inexact(kind, total.as_real()?),
     }
 }

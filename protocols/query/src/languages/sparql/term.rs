@@ -9,6 +9,7 @@ use std::fmt;
 use spargebra::term::Literal;
 
 use super::dates::Instant;
+use crate::value::significant_digits;
 use crate::{Error, Result, Value};
 
 pub(super) const XSD: &str = "http://www.w3.org/2001/XMLSchema#";
@@ -87,6 +88,11 @@ impl<'a> Term<'a> {
             ("boolean", "false" | "0") => Some(Self::Boolean(false)),
             ("boolean", _) => None,
             ("integer" | "long" | "int", _) => Self::parse_number(Numeric::Integer, text),
+            ("decimal", _) if text.parse().is_ok_and(|real| is_rounded(text, real)) => {
+                let error = Error::new("this decimal has more digits than can be stored");
+                let help = "To round it, write it as a double, with an exponent such as `e0`.";
+                return Err(error.expected("at most 15 digits").help(help));
+            }
             ("decimal", _) => Self::parse_number(Numeric::Decimal, text),
             ("double" | "float", _) => Self::parse_number(Numeric::Double, text),
             _ => Some(Self::Typed(text, datatype.as_str())),
@@ -173,6 +179,12 @@ impl fmt::Display for Term<'_> {
             Self::Typed(text, datatype) => write!(f, "\"{text}\"^^<{datatype}>"),
         }
     }
+}
+
+/// Returns whether a decimal differs from both usual ways to print the real number that stores it.
+fn is_rounded(text: &str, real: f64) -> bool {
+    let differs = |printed: String| significant_digits(&printed) != significant_digits(text);
+    text.len() > 15 && differs(format!("{real:e}")) && differs(format!("{real:.16e}"))
 }
 
 /// Writes a number or a boolean as itself, and any other term as a string that holds its Turtle.

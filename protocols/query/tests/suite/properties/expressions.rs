@@ -11,7 +11,7 @@ use super::random::{Random, WORDS};
 #[derive(Clone)]
 pub(super) struct Expr {
     pub(super) sql: String,
-    /// The type of the values. A computed number has the type `Any`, because it may overflow.
+    /// The type of the values. A computed number has the type `Any`.
     pub(super) kind: Type,
     compute: Rc<Compute>,
 }
@@ -102,15 +102,20 @@ impl Expr {
         })
     }
 
-    /// Adds an integer to an integer expression.
+    /// Adds two integer expressions. A branch that is not taken keeps the sum from overflowing.
     pub(super) fn plus(self, other: Self) -> Self {
-        let sql = format!("({} + {})", self.sql, other.sql);
+        const MAX: i64 = i64::MAX / 2;
+        let (a, b) = (&self.sql, &other.sql);
+        let fits = format!("BETWEEN -{MAX} AND {MAX}");
+        let sql = format!("CASE WHEN {a} {fits} AND {b} {fits} THEN {a} + {b} END");
         Self::new(sql, Type::Any, move |row| {
-            match (self.of(row).as_integer(), other.of(row).as_integer()) {
-                (Some(a), Some(b)) => {
-                    let rounded = Value::real(a as f64 + b as f64);
-                    a.checked_add(b).map_or(rounded, Value::Integer)
-                }
+            let small = |value: Value| {
+                value
+                    .as_integer()
+                    .filter(|integer| (-MAX..=MAX).contains(integer))
+            };
+            match (small(self.of(row)), small(other.of(row))) {
+                (Some(a), Some(b)) => Value::Integer(a + b),
                 _ => Value::Null,
             }
         })

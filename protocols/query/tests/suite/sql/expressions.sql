@@ -1,8 +1,8 @@
 -- Literals and operators.
 SELECT 1, -2, 2.5, .5, 1e3, 'it''s', NULL, TRUE, false
 --> [1 | -2 | 2.5 | .5 | 1e3 | 'it''s' | NULL | TRUE | false] (1, -2, 2.5, 0.5, 1000.0, 'it''s', NULL, true, false)
-SELECT -9223372036854775808 AS least, 9223372036854775808 AS beyond, 9223372036854775807 + 1 AS sum
---> [least | beyond | sum] (-9223372036854775808, 9223372036854775808, 9.223372036854776e18)
+SELECT -9223372036854775808 AS least, 9223372036854775808 AS beyond
+--> [least | beyond] (-9223372036854775808, 9223372036854775808)
 SELECT 7 / 2, -7 / 2, 7 / 2.0, 7 % 3, 1 / 0, 1 + NULL, - (1 + 2), +3, 2 - -1
 --> [7 / 2 | -7 / 2 | 7 / 2.0 | 7 % 3 | 1 / 0 | 1 + NULL | - (1 + 2) | +3 | 2 - -1] (3, -3, 3.5, 1, NULL, NULL, -3, 3, 3)
 SELECT 1 + 2 * 3, (1 + 2) * 3, 8 - 2 - 1, -1 || 2, 1 = 2 < 1, NOT 1 = 2, 1 OR 0 AND 0
@@ -66,7 +66,7 @@ SELECT abs(DISTINCT 1)
 SELECT sum(*)
 --> error at «sum(*)»: `*` is an argument only in count(*); expected an expression
 SELECT 1e999
---> error at «1e999»: this number is too large; expected at most 1.79e308
+--> error at «1e999»: this number is too large or too long; expected at most 1.79e308, with at most 28 digits
 
 -- A literal takes the type of the column that it is compared with.
 CREATE TABLE t (i INTEGER, r REAL, s TEXT, b BOOLEAN, j JSON)
@@ -95,3 +95,59 @@ SELECT matches('The quick fox', 'fox quick'), matches('The quick fox', 'dog OR q
 --> [matches('The quick fox', 'fox quick') | matches('The quick fox', 'dog OR qu*') | matches('a', 'b')] (true, true, false)
 SELECT matches(s, 'fox OR colour~7') FROM t
 --> error at «colour~7»: the text query has an invalid word `colour~7`; expected letters or digits, which `*`, `~1` or `~2` may follow
+
+-- A result that is too large for its type is an error, but not in a branch that is not taken.
+CREATE TABLE huge (x INTEGER, r REAL, d DECIMAL)
+--> created table huge
+INSERT INTO huge VALUES (9223372036854775807, 1e308, 70000000000000000000000000000), (1, 1e308, 70000000000000000000000000000)
+--> inserted 2 rows into huge
+SELECT (x + 10) - x FROM huge
+--> error at «SELECT (x + 10) - x FROM huge»: 9223372036854775807 + 10 overflows; expected an integer of at most 64 bits
+SELECT -2 - x FROM huge
+--> error at «SELECT -2 - x FROM huge»: -2 - 9223372036854775807 overflows; expected an integer of at most 64 bits
+SELECT x * 2 FROM huge
+--> error at «SELECT x * 2 FROM huge»: 9223372036854775807 * 2 overflows; expected an integer of at most 64 bits
+SELECT (-x - 1) / -1 FROM huge
+--> error at «SELECT (-x - 1) / -1 FROM huge»: -9223372036854775808 / -1 overflows; expected an integer of at most 64 bits
+SELECT -(-x - 1) FROM huge
+--> error at «SELECT -(-x - 1) FROM huge»: 0 - -9223372036854775808 overflows; expected an integer of at most 64 bits
+SELECT abs(-x - 1) FROM huge
+--> error at «SELECT abs(-x - 1) FROM huge»: 0 - -9223372036854775808 overflows; expected an integer of at most 64 bits
+SELECT r * 10 FROM huge
+--> error at «SELECT r * 10 FROM huge»: 1e308 * 10 overflows; expected a number between -1.79e308 and 1.79e308
+SELECT d + d FROM huge
+--> error at «SELECT d + d FROM huge»: 70000000000000000000000000000 + 70000000000000000000000000000 overflows; expected a number of at most 28 digits
+SELECT CAST(r AS INTEGER) FROM huge
+--> error at «SELECT CAST(r AS INTEGER) FROM huge»: 1e308 cannot be converted to INTEGER; expected an integer. Clean text with replace(…) or nullif(…), or use TRY_CAST to get NULL for such values.
+SELECT sum(x) FROM huge
+--> error at «SELECT sum(x) FROM huge»: the sum overflows; expected an integer of at most 64 bits
+SELECT sum(r) FROM huge
+--> error at «SELECT sum(r) FROM huge»: the sum overflows; expected a number between -1.79e308 and 1.79e308
+SELECT sum(d) FROM huge
+--> error at «SELECT sum(d) FROM huge»: the sum overflows; expected a number of at most 28 digits
+SELECT var_pop(r / x) FROM huge
+--> error at «SELECT var_pop(r / x) FROM huge»: the variance overflows; expected a number between -1.79e308 and 1.79e308
+SELECT sum(x) OVER (ORDER BY x) FROM huge
+--> error at «SELECT sum(x) OVER (ORDER BY x) FROM huge»: the sum overflows; expected an integer of at most 64 bits
+CREATE MATERIALIZED VIEW huge_sum AS SELECT sum(x) AS total FROM huge
+--> error at «CREATE MATERIALIZED VIEW huge_sum AS SELECT sum(x) AS total FROM huge»: the sum overflows; expected an integer of at most 64 bits
+CREATE MATERIALIZED VIEW huge_sum WITH (refresh = write) AS SELECT sum(x) AS total FROM huge WHERE x > 1
+--> created materialised view huge_sum with 1 row
+INSERT INTO huge (x) VALUES (2)
+--> error at «INSERT INTO huge (x) VALUES (2)»: the sum overflows; expected an integer of at most 64 bits
+UPDATE huge SET x = x + 1
+--> error at «UPDATE huge SET x = x + 1»: 9223372036854775807 + 1 overflows; expected an integer of at most 64 bits
+SELECT count(*) AS n, max(x) AS x, avg(x) AS mean, round(max(x)) AS rounded FROM huge
+--> [n | x | mean | rounded] (2, 9223372036854775807, 4.611686018427388e18, 9223372036854775807)
+SELECT CASE WHEN x < 5 THEN x + 1 WHEN x < 0 THEN 9223372036854775807 + 1 END AS a, x / 0 AS b, r / 0 AS c, d % 0 AS e FROM huge
+--> [a | b | c | e] (NULL, NULL, NULL, NULL) (2, NULL, NULL, NULL)
+SELECT x FROM huge WHERE x < 5 AND x + 1 = 2
+--> [x] (1)
+
+-- A remainder keeps fractions, and a literal keeps its digits or is refused.
+SELECT 5.5 % 2 AS a, mod(5.5, 2) AS b, 0.3 % 0.1 AS c, -5.5 % 2 AS d, 1 % 0.0 AS e
+--> [a | b | c | d | e] (1.5, 1.5, 0.0, -1.5, NULL)
+INSERT INTO huge (d) VALUES (1.12345678901234567890123456789012)
+--> error at «1.12345678901234567890123456789012»: this number is too large or too long; expected at most 1.79e308, with at most 28 digits
+SELECT 1.123456789012345678901234567 AS a, 1.2345678901234567e-30 AS b, CAST('1.12345678901234567890123456789012' AS REAL) AS c
+--> [a | b | c] (1.123456789012345678901234567, 1.2345678901234567e-30, 1.1234567890123457)
