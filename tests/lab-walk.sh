@@ -89,6 +89,18 @@ press Z '30.000 ms of' '✓ no anomalies'
 check has_no_colour
 check shows '~tour'
 press $'\003' 'exit status 0' 'To return to this branch: seedbed explore ddia/5-3 --seed 1 --set routing=leader'
+branch='To return to this branch: seedbed explore ddia/5-3 --seed 1 --set routing=leader'
+with_pid='sh -c '\''echo $$ >pid; exec "$SEEDBED" explore ddia/5-3 --set routing=leader'\'
+start "$with_pid" 'changed: ' "$last_hint"
+kill "$(cat pid)"
+await shows 'exit status 143' "$branch"
+check test "$modes" = 001
+start "$with_pid" 'changed: ' "$last_hint"
+tmux respawn-pane -k sh
+await test -s "${preferences%/*}/rescued.txt"
+start '"$SEEDBED" explore ddia/5-3' 'unsaved branches'
+press $'\003' 'exit status 0' 'terminal was closed' "$branch"
+check test ! -e "${preferences%/*}/rescued.txt"
 echo 'theme = "blue"' >"$preferences"
 start '"$SEEDBED"' 'lab.toml:1:9' 'exit status 2'
 

@@ -53,7 +53,7 @@ struct Watched {
 }
 
 /// A way to return to the last frame that the lab showed.
-enum Replay {
+pub(crate) enum Replay {
     Command(String),
     /// A branch with changes that can only be reproduced from a file.
     Unsaved(Variant, u64, Instant),
@@ -80,25 +80,8 @@ pub(crate) fn watch_lab(lab: Option<&Lab>) {
     }
 }
 
-/// Returns one line per unsaved branch, with the command that reopens it. A branch that can only be
-/// reopened from a file is first saved to a temporary file.
-pub(crate) fn rescue(lab: &Lab) -> io::Result<Vec<String>> {
-    let line = |branch| {
-        let command = Replay::of(lab, branch).command()?;
-        Ok(if branch == lab.branches.current {
-            format!("To return to this branch: {command}")
-        } else {
-            format!(
-                "To return to “{}”: {command}",
-                lab.branches.all[branch].name
-            )
-        })
-    };
-    lab.branches.unsaved().into_iter().map(line).collect()
-}
-
 impl Replay {
-    fn of(lab: &Lab, branch: usize) -> Self {
+    pub(crate) fn of(lab: &Lab, branch: usize) -> Self {
         let unsaved = || {
             Self::Unsaved(
                 lab.branches.all[branch].variant.clone(),
@@ -111,7 +94,7 @@ impl Replay {
     }
 
     /// Returns the replay command, first saving the branch to a temporary file if necessary.
-    fn command(&self) -> io::Result<String> {
+    pub(crate) fn command(&self) -> io::Result<String> {
         match self {
             Self::Command(command) => Ok(command.clone()),
             Self::Unsaved(variant, seed, at) => {
@@ -148,6 +131,12 @@ pub(crate) fn watch_key(key: Key) {
 /// Records that the terminal must be restored.
 pub(crate) fn terminal_is_taken() {
     TAKEN.store(true, Ordering::SeqCst);
+}
+
+/// Returns whether the interface has taken over the terminal.
+#[cfg(unix)]
+pub(crate) fn is_terminal_taken() -> bool {
+    TAKEN.load(Ordering::SeqCst)
 }
 
 /// Restores the terminal if the interface has taken it over. Errors are ignored, because nothing
@@ -228,7 +217,7 @@ fn replay(watched: &Watched) -> String {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use seedbed_lab::host::{Flow, Host, Platform};
     use seedbed_lab::layout::Size;
     use seedbed_lab::model::{Goal, Model, Parent};
@@ -245,7 +234,7 @@ mod tests {
     impl Platform for NoThreads {}
 
     /// Opens a scenario at a time, and types keys.
-    fn lab_at(scenario: &str, millis: u64, keys: &str) -> Lab {
+    pub(crate) fn lab_at(scenario: &str, millis: u64, keys: &str) -> Lab {
         let size = Size {
             width: 120,
             height: 40,
@@ -286,16 +275,6 @@ mod tests {
             "{told}"
         );
         assert!(told.contains("The last keys were: space →\n"), "{told}");
-    }
-
-    #[test]
-    fn branches_besides_the_current_one_are_rescued() {
-        let lines = rescue(&lab_at("ddia/5-3", 30, "Au:heartbeat=7ms⏎⏎u")).unwrap();
-        assert_eq!(lines.len(), 2);
-        assert!(
-            lines[0].contains("--set routing=leader") && lines[1].contains("--set heartbeat=7ms"),
-            "{lines:?}"
-        );
     }
 
     #[test]

@@ -277,7 +277,7 @@ impl Reader {
                 format: hints.format.or_else(ending),
                 ..hints
             },
-            decoder: Decoder::default(),
+            decoder: Decoder::new(file),
             stage: Stage::Detecting(Vec::new()),
         }
     }
@@ -287,9 +287,8 @@ impl Reader {
     /// # Errors
     /// Returns the first error in the file. Reading cannot continue after an error.
     pub fn feed(&mut self, bytes: &[u8]) -> Result<(), ImportError> {
-        let text = self.decoder.feed(bytes);
-        let text = text.map_err(|error| Box::new(error.in_file(&self.file)))?;
-        self.feed_text(&text)
+        let text = self.decoder.feed(bytes)?;
+        self.feed_text(text.as_bytes())
             .map_err(|mistake| mistake.told(&self.file))
     }
 
@@ -349,10 +348,9 @@ impl Reader {
     }
 
     fn finish_pieces(mut self) -> Result<(Events, Origin), ImportError> {
-        let rest = std::mem::take(&mut self.decoder).finish();
-        let rest = rest.map_err(|error| Box::new(error.in_file(&self.file)))?;
+        let rest = self.decoder.finish(&[])?;
         let file = self.file.clone();
-        self.finish_text(&rest)
+        self.finish_text(rest.as_bytes())
             .map_err(|mistake| mistake.told(&file))
     }
 

@@ -1,7 +1,6 @@
 //! Splits a file, which may arrive in chunks of any size, into lines.
 
 use seedbed_text::diagnostic::{Origin, Problem};
-use seedbed_text::encoding::not_utf8;
 
 use super::{LocatedProblem, PIECE_BYTES_MAX};
 
@@ -85,10 +84,11 @@ impl Lines {
     }
 }
 
-/// Interprets bytes as UTF-8 text.
+/// Returns a piece of the decoded file, which a malformed file can make end within a character.
 pub(super) fn as_text(bytes: &[u8], origin: Origin) -> Result<&str, Box<LocatedProblem>> {
     std::str::from_utf8(bytes).map_err(|error| {
-        let shown = String::from_utf8_lossy(bytes);
-        LocatedProblem::new(not_utf8(error), &shown, origin)
+        let at = error.valid_up_to();
+        let problem = Problem::new(at..at + 1, "this character is not valid here");
+        LocatedProblem::new(problem, &String::from_utf8_lossy(bytes), origin)
     })
 }

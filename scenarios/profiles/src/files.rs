@@ -106,10 +106,7 @@ pub(crate) fn base_name(file: &str) -> String {
 
 /// Returns the settings of a file, as the system of `profile` reads them.
 pub(crate) fn read(profile: &Profile, file: &str, text: &str) -> Outcome<Settings> {
-    let text = text
-        .trim_start_matches('\u{feff}')
-        .replace("\r\n", "\n")
-        .replace('\r', "\n");
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let first = text
         .lines()
         .map(str::trim)

@@ -48,7 +48,11 @@ pub(crate) fn save(scenario: &Path, finding: &Finding, text: &str) -> Result<Pat
         match File::create_new(&path).and_then(|mut file| file.write_all(text.as_bytes())) {
             Ok(()) => return Ok(path),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => number += 1,
-            Err(error) => return Err(cannot("write", &path, &error)),
+            Err(error) => {
+                // Part of a file would fail every later test.
+                let _ = fs::remove_file(&path);
+                return Err(cannot("write", &path, &error));
+            }
         }
         path = folder.join(format!("{stem}.{number}.toml"));
     }

@@ -33,7 +33,7 @@ pub enum Dialect {
     /// RFC 4180 as people type it. Spaces around a field are ignored, and an unquoted field may
     /// contain quotes.
     Lenient(Separator),
-    /// Tabs and no quoting. A field may contain the escapes `\t`, `\n`, `\r` and `\\`.
+    /// Tabs and no quoting. A field may contain the escapes `\t`, `\n`, `\r`, `\"` and `\\`.
     EscapedTabs,
     /// Tabs, with neither quoting nor escapes. Spaces around a field are ignored.
     PlainTabs,
@@ -244,13 +244,13 @@ fn unescape(cell: &str, begin: usize) -> Result<Cow<'_, str>, Problem> {
             Some((_, 't')) => '\t',
             Some((_, 'n')) => '\n',
             Some((_, 'r')) => '\r',
-            Some((_, '\\')) => '\\',
+            Some((_, escaped @ ('\\' | '"'))) => escaped,
             _ => {
                 return Err(Problem::new(
                     begin + at..begin + at + 1,
                     "this backslash does not start a valid escape",
                 )
-                .expected(r"`\\`, `\t`, `\n` or `\r`")
+                .expected(r#"`\\`, `\t`, `\n`, `\r` or `\"`"#)
                 .help("spreadsheets do not escape backslashes in TSV; save the table as CSV"));
             }
         });
@@ -279,8 +279,14 @@ pub fn push_field(text: &str, is_protected: bool, out: &mut String) {
     }
 }
 
+/// Returns whether a field gets an apostrophe, so that a spreadsheet does not run it. One that only
+/// looks protected gets one too, so that reading can always remove it.
+pub fn needs_apostrophe(text: &str) -> bool {
+    is_formula(text.trim_start_matches('\''))
+}
+
 /// Returns whether a spreadsheet might evaluate the text. A negative number is harmless.
-pub fn is_formula(text: &str) -> bool {
+fn is_formula(text: &str) -> bool {
     let is_negative_number = text.starts_with('-') && text.trim().parse().is_ok_and(f64::is_finite);
     let signs = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
     text.starts_with(['\t', '\r', '\n'])

@@ -8,6 +8,7 @@ pub mod layout;
 pub mod near;
 pub mod records;
 pub mod synonyms;
+pub mod table;
 pub mod visible;
 pub mod words;
 pub mod wrap;

@@ -3,7 +3,7 @@
 
 use crate::csv::Separator;
 use crate::diagnostic::{Diagnostic, Origin, Problem};
-use crate::encoding::{DecodeError, Decoder};
+use crate::encoding::Decoder;
 
 /// The maximum length of a record, in bytes.
 pub const LINE_BYTES_MAX: usize = 100 * 1024 * 1024;
@@ -38,15 +38,13 @@ pub enum Framing {
 /// or the reason why the file cannot be read.
 pub struct Records<F> {
     source: F,
-    file: String,
-    decoder: Option<Decoder>,
+    decoder: Decoder,
+    has_ended: bool,
     /// The decoded text. The current record begins at `at`, and has `length` bytes.
-    text: Vec<u8>,
+    text: String,
     at: usize,
     length: usize,
     origin: Origin,
-    /// The encoding of the file, if it is not UTF-8.
-    encoding: Option<&'static str>,
     cr_ends_lines: bool,
     /// Whether lines end with CR, and the last decoded byte was one.
     follows_cr: bool,
@@ -55,15 +53,19 @@ pub struct Records<F> {
 impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
     /// Creates a cursor before the first record. `file` is the name used in error messages.
     pub fn new(file: &str, source: F) -> Self {
+        Self::with_decoder(Decoder::new(file), source)
+    }
+
+    /// Creates a cursor that reads the file through an unused decoder.
+    pub fn with_decoder(decoder: Decoder, source: F) -> Self {
         Self {
             source,
-            file: file.to_owned(),
-            decoder: Some(Decoder::default()),
-            text: Vec::new(),
+            decoder,
+            has_ended: false,
+            text: String::new(),
             at: 0,
             length: 0,
             origin: Origin::START,
-            encoding: None,
             cr_ends_lines: false,
             follows_cr: false,
         }
@@ -75,8 +77,8 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
     /// # Errors
     /// Fails if the file cannot be read or decoded.
     pub fn peek(&mut self, is_enough: impl Fn(&[u8]) -> bool) -> Result<&[u8], Box<Diagnostic>> {
-        while !is_enough(&self.text[self.at + self.length..]) && self.fill()? {}
-        Ok(&self.text[self.at + self.length..])
+        while !is_enough(&self.text.as_bytes()[self.at + self.length..]) && self.fill()? {}
+        Ok(&self.text.as_bytes()[self.at + self.length..])
     }
 
     /// Turns every line break into LF if the first line ends with CR alone. Call this first.
@@ -95,7 +97,8 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
         let next = end.and_then(|end| start[end..].iter().find(|&&byte| byte != b'\r'));
         if next.is_some_and(|&byte| byte != b'\n') {
             self.cr_ends_lines = true;
-            self.replace_cr(0);
+            let text = std::mem::take(&mut self.text);
+            self.text = self.replace_cr(&text);
         }
         Ok(())
     }
@@ -108,17 +111,13 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
         self.origin.line += self.bytes().iter().filter(|&&byte| byte == b'\n').count();
         self.origin.offset += self.length;
         if framing == Framing::JsonObjects {
-            let line = self
-                .bytes()
-                .rsplit(|&byte| byte == b'\n')
-                .next()
-                .unwrap_or_default();
+            let line = self.text().rsplit('\n').next().unwrap_or_default();
             let start = if line.len() < self.length {
                 Origin::START
             } else {
                 self.origin
             };
-            self.origin.column = start.column + String::from_utf8_lossy(line).chars().count();
+            self.origin.column = start.column + line.chars().count();
         }
         self.at += std::mem::take(&mut self.length);
         self.length = match (framing, self.peek(|text| !text.is_empty())?.first()) {
@@ -130,9 +129,14 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
         Ok(self.length > 0)
     }
 
-    /// Returns the current record with its line ending. It may be invalid UTF-8.
-    pub fn bytes(&self) -> &[u8] {
+    /// Returns the current record with its line ending.
+    pub fn text(&self) -> &str {
         &self.text[self.at..self.at + self.length]
+    }
+
+    /// Returns the same as bytes.
+    pub fn bytes(&self) -> &[u8] {
+        self.text().as_bytes()
     }
 
     /// Returns the position of the current record.
@@ -149,7 +153,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
     fn measure(&mut self, framing: Framing) -> Result<usize, Box<Diagnostic>> {
         let (mut length, mut searched, mut is_quoted) = (0, 0, false);
         loop {
-            let rest = &self.text[self.at..];
+            let rest = &self.text.as_bytes()[self.at..];
             if let Framing::JsonLines(expected) = framing {
                 self.refuse_array(expected)?;
             }
@@ -184,7 +188,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
     fn measure_object(&mut self) -> Result<usize, Box<Diagnostic>> {
         let (mut length, mut depth, mut is_in_string, mut is_escaped) = (0, 0, false, false);
         loop {
-            for &byte in &self.text[self.at + length..] {
+            for &byte in &self.text.as_bytes()[self.at + length..] {
                 length += 1;
                 is_in_string ^= byte == b'"' && !is_escaped;
                 is_escaped = byte == b'\\' && !is_escaped;
@@ -208,19 +212,23 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
 
     /// Reads and decodes the next chunk. Returns `false` at the end of the file.
     fn fill(&mut self) -> Result<bool, Box<Diagnostic>> {
-        let Some(mut decoder) = self.decoder.take() else {
+        if self.has_ended {
             return Ok(false);
-        };
+        }
         self.text.drain(..self.at);
         self.at = 0;
         let chunk = (self.source)();
         let chunk = chunk.map_err(|why| self.locate_in(Problem::new(0..0, why), b""))?;
-        let locate = |error: DecodeError| Box::new(error.in_file(&self.file));
-        if chunk.is_empty() {
-            self.text.extend(decoder.finish().map_err(locate)?);
-            return Ok(true);
+        // A decoder cannot go on after an error.
+        self.has_ended = true;
+        let mut text = match chunk[..] {
+            [] => self.decoder.finish(&[])?,
+            _ => self.decoder.feed(&chunk)?,
+        };
+        self.has_ended = chunk.is_empty();
+        if self.cr_ends_lines {
+            text = self.replace_cr(&text);
         }
-        let text = decoder.feed(&chunk).map_err(locate)?;
         let start = self.text.len();
         // The buffer doubles as usual, but does not grow much beyond the maximum line length.
         if self.text.capacity() - start < text.len() {
@@ -230,29 +238,25 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
                 return Err(self.locate_in(problem, self.preview()));
             }
         }
-        self.text.extend_from_slice(&text);
-        if self.cr_ends_lines {
-            self.replace_cr(start);
-        }
-        self.encoding = decoder.encoding();
-        self.decoder = Some(decoder);
+        self.text.push_str(&text);
         Ok(true)
     }
 
-    /// Replaces CR and CRLF with LF in the text from `start` on.
-    fn replace_cr(&mut self, start: usize) {
-        for byte in self.text.split_off(start) {
-            let follows_cr = std::mem::replace(&mut self.follows_cr, byte == b'\r');
-            match byte {
-                b'\n' if follows_cr => {}
-                b'\r' => self.text.push(b'\n'),
-                _ => self.text.push(byte),
+    /// Replaces CR and CRLF with LF in the next piece of text.
+    fn replace_cr(&mut self, text: &str) -> String {
+        let replace = |character| {
+            let follows_cr = std::mem::replace(&mut self.follows_cr, character == '\r');
+            match character {
+                '\n' if follows_cr => None,
+                '\r' => Some('\n'),
+                other => Some(other),
             }
-        }
+        };
+        text.chars().filter_map(replace).collect()
     }
 
     fn preview(&self) -> &[u8] {
-        let rest = &self.text[self.at..];
+        let rest = &self.text.as_bytes()[self.at..];
         &rest[..rest.len().min(PREVIEW_BYTES)]
     }
 
@@ -275,12 +279,11 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Records<F> {
 
     fn locate_in(&self, problem: Problem, piece: &[u8]) -> Box<Diagnostic> {
         let piece = String::from_utf8_lossy(piece);
-        let read_as = || Some(format!("the file is read as {}", self.encoding?));
         let line_ends = || {
             (piece.trim_end().contains('\r') && !piece.contains('\n'))
                 .then(|| "lines must end with LF or CRLF, not with CR alone".to_owned())
         };
-        let problem = problem.or_help(line_ends).or_help(read_as);
-        Box::new(problem.locate_in(&self.file, &piece, self.origin))
+        let problem = problem.or_help(line_ends);
+        Box::new(problem.locate_in(self.decoder.file(), &piece, self.origin))
     }
 }

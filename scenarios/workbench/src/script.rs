@@ -44,22 +44,6 @@ impl Script {
         })
     }
 
-    /// Decodes and parses a file of statements. `name` stands for it in error messages.
-    ///
-    /// # Errors
-    /// Fails if the file is not text, or returns the first syntax error.
-    pub fn decode(
-        language: Option<Language>,
-        name: &str,
-        bytes: &[u8],
-    ) -> Result<Self, Box<Diagnostic>> {
-        Self::parse_as(
-            language,
-            name,
-            &seedbed_text::encoding::decode(name, bytes)?,
-        )
-    }
-
     /// Returns the name that stands for the text in error messages.
     pub fn name(&self) -> &str {
         &self.name

@@ -12,12 +12,12 @@ use seedbed_scenarios::checkers::isolation::IsolationLevel;
 use seedbed_scenarios::checkers::{
     Budget, FinalState, InitialState, Model, NullRead, Setting, Terms,
 };
-use seedbed_scenarios::encoding::Decoder;
 use seedbed_scenarios::file;
 use seedbed_scenarios::history::{Completion, Operation, Value};
 use seedbed_scenarios::import::{
     self, Add, Contents, Hints, Imported, ImportedTransactions, Reader,
 };
+use seedbed_text::records::{Framing, Records};
 
 use super::Environment;
 use super::arguments::{CheckOptions, Format, Initial};
@@ -364,29 +364,13 @@ fn terms(options: &CheckOptions, asked: Asked) -> anyhow::Result<Terms> {
 /// Returns the given line of a file, or `None` if the file cannot be read again, as with standard
 /// input.
 fn nth_line(path: &Path, number: usize) -> Option<String> {
-    let mut file = File::open(path)
+    let file = File::open(path)
         .ok()
         .filter(|file| file.metadata().is_ok_and(|it| it.is_file()))?;
-    let (mut decoder, mut piece) = (Some(Decoder::default()), vec![0; PIECE_BYTES]);
-    let (mut line, mut at) = (Vec::new(), 1);
-    while let Some(mut decoding) = decoder.take() {
-        let text = match file.read(&mut piece).ok()? {
-            0 => decoding.finish().ok()?,
-            count => {
-                let text = decoding.feed(&piece[..count]).ok()?.into_owned();
-                decoder = Some(decoding);
-                text
-            }
-        };
-        for part in text.split_inclusive(|&byte| byte == b'\n') {
-            if at == number {
-                line.extend_from_slice(part);
-            }
-            at += usize::from(part.ends_with(b"\n"));
-        }
-        if at > number {
-            break;
-        }
+    let chunks = || super::input::read_chunk(&file).map_err(|error| error.to_string());
+    let mut lines = Records::new("", chunks);
+    for _ in 0..number {
+        lines.advance(Framing::Lines).ok()?;
     }
-    Some(String::from_utf8_lossy(&line).into_owned())
+    Some(lines.text().to_owned())
 }

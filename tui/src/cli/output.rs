@@ -12,6 +12,7 @@ use anyhow::{Context, bail};
 use seedbed_scenarios::{report, visible};
 
 use super::arguments::Format;
+use super::draft::Draft;
 
 /// Prints human-readable text to standard output. Control characters are escaped, so that text from
 /// scenarios and histories cannot affect the terminal.
@@ -119,6 +120,9 @@ pub struct OutputFile {
     replace: bool,
     /// Whether the path is a device or a pipe, which cannot be replaced by a rename.
     special: bool,
+    /// The permissions of a new file, which the umask restricts.
+    #[cfg_attr(not(unix), expect(dead_code))]
+    mode: u32,
 }
 
 impl OutputFile {
@@ -151,11 +155,24 @@ impl OutputFile {
             path,
             replace: force,
             special,
+            mode: 0o666,
         })
     }
 
-    /// Writes the file by calling `write`. The data goes to a temporary file in the same folder,
-    /// which is renamed once it is complete.
+    /// Makes a new file readable only by its owner.
+    pub(super) fn private(self) -> Self {
+        let mode = 0o600;
+        Self { mode, ..self }
+    }
+
+    /// Makes a new file executable by its owner.
+    pub(super) fn executable(self) -> Self {
+        let mode = 0o766;
+        Self { mode, ..self }
+    }
+
+    /// Writes the file by calling `write`. It appears only when it is complete and durable, and
+    /// keeps the permissions of a file that it replaces.
     ///
     /// # Errors
     /// Returns an error if the file cannot be written. In that case, nothing new appears under its
@@ -174,30 +191,36 @@ impl OutputFile {
             );
             return unless_closed(write(&mut out).and_then(|()| out.flush())).with_context(told);
         }
-        let mut builder = tempfile::Builder::new();
-        builder.prefix(".seedbed-");
+        let draft = Draft::of(&self.path).with_context(told)?;
+        let mut options = File::options();
         #[cfg(unix)]
-        {
-            use std::os::unix::fs::PermissionsExt;
-            // Use the normal permissions for a new file, as restricted by the umask.
-            builder.permissions(fs::Permissions::from_mode(0o666));
-        }
-        let file = builder.tempfile_in(folder(&self.path)).with_context(told)?;
-        let mut out = BufWriter::new(file);
-        write(&mut out).with_context(told)?;
-        let file = out
-            .into_inner()
-            .map_err(io::IntoInnerError::into_error)
-            .with_context(told)?;
-        file.as_file().sync_all().with_context(told)?;
-        let renamed = if self.replace {
-            file.persist(&self.path)
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, self.mode);
+        let file = options.write(true).create_new(true).open(draft.path());
+        let mut out = BufWriter::new(file.with_context(told)?);
+        (write(&mut out).and_then(|()| out.flush())).with_context(told)?;
+        drop(out);
+        if self.replace {
+            draft.replace().with_context(told)
         } else {
-            file.persist_noclobber(&self.path)
-        };
-        renamed.map_err(|e| e.error).with_context(told)?;
-        Ok(())
+            draft.publish().with_context(told)
+        }
     }
+}
+
+/// Runs `update`, which reads and replaces the file `path`, while no other command does so. Creates
+/// the file's folder if necessary.
+pub(super) fn locked<T>(
+    path: &Path,
+    update: impl FnOnce() -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
+    // A lock on the file itself would be lost when the file is replaced.
+    let name = path.file_name().unwrap_or_default().display();
+    let lock = fs::create_dir_all(folder(path))
+        .and_then(|()| File::create(path.with_file_name(format!(".{name}.lock"))))
+        .with_context(|| format!("can't write {}", path.display()))?;
+    // A file system without locks cannot detect another writer, so continue anyway.
+    let _ = lock.lock();
+    update()
 }
 
 fn folder(path: &Path) -> &Path {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail};
+use anyhow::bail;
 use clap::Args;
 use indicatif::ProgressBar;
 use seedbed_scenarios::file::Scenario;
@@ -16,8 +16,6 @@ use seedbed_scenarios::search::shrink::{self, Lab, ShrinkError, Size, Watch};
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
-use signal_hook::consts::{SIGINT, SIGTERM};
-use signal_hook::flag;
 
 use super::arguments::Format;
 use super::exit::Exit;
@@ -161,7 +159,7 @@ pub(super) fn search(
         cache.keep(env.records(), seed);
         session::open(name, scenario, run_seed, keep)
     };
-    let onlooker = SearchMonitor::new(options.seconds.map(Duration::from_secs))?;
+    let onlooker = SearchMonitor::new(options.seconds.map(Duration::from_secs));
     let workers = Many::new(workers::count(options.jobs))?;
     let mut lab = Lab::new(&open, &workers).watched_by(&onlooker);
     if options.seconds.is_some() {
@@ -206,22 +204,13 @@ struct SearchMonitor {
 }
 
 impl SearchMonitor {
-    /// Installs the signal handlers. The first signal stops the search, and the second exits the
-    /// program.
-    fn new(lasts: Option<Duration>) -> anyhow::Result<Self> {
-        let interrupted = Arc::new(AtomicBool::new(false));
-        for signal in [SIGINT, SIGTERM] {
-            // By shell convention, a program that is ended by a signal exits with 128 plus the
-            // signal number.
-            flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(&interrupted))
-                .and_then(|_| flag::register(signal, Arc::clone(&interrupted)))
-                .context("can't listen for Ctrl-C")?;
-        }
-        Ok(Self {
+    /// The first interrupt stops the search, and the second ends the program.
+    fn new(lasts: Option<Duration>) -> Self {
+        Self {
             bar: progress::search(),
             until: lasts.and_then(|lasts| Instant::now().checked_add(lasts)),
-            interrupted,
-        })
+            interrupted: super::signals::listen(),
+        }
     }
 }
 

@@ -176,7 +176,7 @@ mod tests {
         assert_eq!((&*text, scenario), (entry.text, entry.load()));
         std::fs::write(&path, &bytes[2..]).unwrap();
         let refused = Source::File(path).load().unwrap_err().to_string();
-        assert!(refused.contains("UTF-16LE"), "{refused}");
+        assert!(refused.contains("saved.toml:1:2: error"), "{refused}");
     }
 
     #[test]

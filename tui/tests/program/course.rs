@@ -156,7 +156,8 @@ fn bad_input_is_located_and_nothing_is_lost() {
     );
     let progress = "seedbed-course/seedbed-progress.json";
     bench.put(progress, "{ oops");
-    assert!(bench.refuses("hint 1").contains("line 1 column 3"));
+    let warning = bench.ends("hint 1", 0).stderr;
+    assert!(String::from_utf8_lossy(&warning).contains("line 1 column 3"));
     assert_eq!(bench.get(progress), "{ oops");
 
     bench.prints("start or-set --dir mine");

@@ -223,7 +223,9 @@ fn a_stray_folder_is_skipped_and_a_respelled_one_is_graded() {
     }
     let output = bench.ends("grade class/* --assignment week --format totals", 0);
     let (rows, warnings) = (text(&output.stdout), text(&output.stderr));
-    assert_eq!(rows.lines().count(), 1 + graded.len(), "{rows}");
+    // The fifth learner has no folder.
+    assert_eq!(rows.lines().count(), 2 + graded.len(), "{rows}");
+    assert!(rows.contains("\nWeiss,0,"), "{rows}");
     for name in graded {
         assert!(rows.contains(&format!("{name},0,")), "{rows}");
     }

@@ -95,7 +95,7 @@ fn loads_and_files_run_in_order_and_only_results_are_printed() {
 fn only_a_script_for_sqlite_gets_a_note_on_its_dialect() {
     for (script, has_note) in [
         ("PRAGMA foreign_keys=OFF; SELECT 1", true),
-        ("BEGIN; SELECT 1", false),
+        ("BEGIN; SELECT 1; COMMIT", false),
     ] {
         let notes = text(&bench().ends(&[script], 0).stderr);
         assert_eq!(notes.contains("ILIKE"), has_note, "{notes}");
@@ -257,7 +257,7 @@ fn a_command_that_fails_on_its_input_creates_nothing() {
         ("sales.csv", "put --load or --file before it"),
         ("--load - --file -", "only once"),
         ("--layout heap,columns --load sales.csv", "need --compare"),
-        ("--raw --load sales.csv", "--format csv"),
+        ("--raw --sample grocery", "--format csv"),
         ("--sample grocer", "grocery"),
         ("--sample grocery=1,5", "a whole number"),
         ("--memory-limit 1parsec --load sales.csv", "500MiB"),
@@ -367,7 +367,7 @@ fn options_describe_files_and_a_query_may_begin_with_a_comment() {
     let bench = bench();
     fs::write(bench.path("old.csv"), b"01/02/2024,M\xfcller \x80\n").unwrap();
     fs::write(bench.path("old.sql"), b"DELETE FROM old WHERE 'e' = '\xe9'").unwrap();
-    bench.put("new.csv", "03/04/2024,Zoë\n");
+    bench.put("new.csv", "\u{feff}03/04/2024,Zoë\n");
     for arguments in ["--load old.csv", "--file old.sql"] {
         says(&bench.refuses(arguments), &["--encoding windows-1252"]);
     }
@@ -484,21 +484,19 @@ fn a_dump_gives_one_warning_and_runs_its_queries() {
 }
 
 #[test]
-fn a_directory_says_that_the_load_of_a_dump_did_not_end() {
+fn a_directory_never_offers_part_of_a_dump() {
     let bench = bench();
     let whole = "CREATE TABLE t (a INT UNIQUE); INSERT INTO t VALUES (1);";
-    let warning = || text(&bench.ends(&["--dir", "d", "SELECT * FROM t"], 0).stderr);
     bench.put("t.sql", &format!("{whole} INSERT INTO missing VALUES (1);"));
     let load = "--dir d --file t.sql --dialect mysql";
     bench.refuses(load);
-    assert!(warning().contains("the load of t.sql was interrupted"));
-    // This attempt finds the table, and changes nothing.
+    assert!(!bench.path("d").exists());
     bench.put("t.sql", whole);
-    bench.refuses(load);
-    assert!(warning().contains("interrupted"));
-    bench.put("t.sql", &format!("DROP TABLE t; {whole}"));
     bench.ends(load, 0);
-    assert_eq!(warning(), "");
+    // Version 0.1 left this file after an interrupted load. It counts even if it cannot be read.
+    fs::create_dir(bench.path("d/UNFINISHED")).unwrap();
+    let error = bench.refuses(&["--dir", "d", "SELECT * FROM t"]);
+    says(&error, &["was interrupted", "UNFINISHED"]);
 }
 
 #[test]

@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
+use encoding_rs::Encoding;
 use seedbed_ordered::SortedMap;
 
 use crate::error::{Error, Result};
@@ -32,19 +32,13 @@ type Entities = SortedMap<String, Option<String>>;
 /// Converts a file from the encoding that it declares. Returns `None` if it is valid UTF-8, begins
 /// with a byte-order mark, or is not valid in that encoding either.
 pub fn to_utf8(bytes: &[u8]) -> Option<String> {
-    let encoding = match bytes {
-        [b'<', 0, b'?', 0, ..] => UTF_16LE,
-        [0, b'<', 0, b'?', ..] => UTF_16BE,
-        _ if str::from_utf8(bytes).is_ok() => return None,
-        _ => {
-            let declaration = bytes
-                .strip_prefix(b"<?xml")?
-                .split(|it| *it == b'>')
-                .next()?;
-            let (_, rest) = str::from_utf8(declaration).ok()?.split_once("encoding")?;
-            Encoding::for_label(rest.split(['"', '\'']).nth(1)?.as_bytes())?.output_encoding()
-        }
-    };
+    if str::from_utf8(bytes).is_ok() {
+        return None;
+    }
+    let mut tags = bytes.strip_prefix(b"<?xml")?.split(|byte| *byte == b'>');
+    let (_, rest) = str::from_utf8(tags.next()?).ok()?.split_once("encoding")?;
+    let label = rest.split(['"', '\'']).nth(1)?;
+    let encoding = Encoding::for_label(label.as_bytes())?.output_encoding();
     let text = encoding.decode_without_bom_handling_and_without_replacement(bytes)?;
     Some(text.into_owned())
 }

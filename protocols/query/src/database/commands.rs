@@ -102,6 +102,14 @@ pub(super) fn run(store: &mut Store<'_>, command: Command, sink: &mut dyn Sink) 
             let last = procedure.0(&mut Steps { store, sink })?;
             return run(store, last, sink);
         }
+        Command::Begin => {
+            store.begin_block();
+            "began a transaction".to_owned()
+        }
+        Command::Commit => {
+            store.end_block();
+            "committed the transaction".to_owned()
+        }
         Command::Nothing(reason) => reason,
         Command::Warn(reason) => {
             let warning = Some(reason.clone());

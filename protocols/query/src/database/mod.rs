@@ -15,7 +15,8 @@ use crate::encodings::{self, ColumnStorage};
 use crate::store::Store;
 use crate::{Cost, Error, Footprint, Options, Region, Result, Statement, Step, Value, sql, views};
 
-/// Tables on a disk. Each statement is atomic, and is durable when it returns.
+/// Tables on a disk. Each statement is atomic, and is durable when it returns. So is a block from
+/// `BEGIN` to `COMMIT`.
 ///
 /// ```
 /// use seedbed_query::{Database, Options, Value};
@@ -30,6 +31,8 @@ use crate::{Cost, Error, Footprint, Options, Region, Result, Statement, Step, Va
 /// ```
 pub struct Database<'d> {
     store: Store<'d>,
+    /// Whether the current block is that of a dump, which can go on after a failed statement.
+    is_loading_dump: bool,
 }
 
 /// Receives the result of a query as it is computed.
@@ -89,7 +92,10 @@ impl<'d> Database<'d> {
     /// [`Database::close`].
     pub fn open(disk: &'d mut dyn Disk, options: Options) -> Result<Self> {
         let store = Store::open(disk, options)?;
-        Ok(Self { store })
+        Ok(Self {
+            store,
+            is_loading_dump: false,
+        })
     }
 
     /// Returns the options.
@@ -110,7 +116,8 @@ impl<'d> Database<'d> {
     /// Runs SQL statements in order, and returns the rows of the last query.
     ///
     /// # Errors
-    /// Returns the first error. The statements before it have taken effect.
+    /// Returns the first error. The statements before it have taken effect, except those of its
+    /// own block.
     pub fn execute(&mut self, text: &str) -> Result<Rows> {
         let mut rows = Rows::default();
         for statement in sql::parse(text)? {
@@ -122,7 +129,8 @@ impl<'d> Database<'d> {
     /// Runs one statement.
     ///
     /// # Errors
-    /// Every error has a position in the statement's text, and leaves the database unchanged.
+    /// Every error has a position in the statement's text, and leaves the database unchanged. Within
+    /// a block, it ends the block and undoes all of it.
     pub fn run(&mut self, statement: &Statement, sink: &mut dyn Sink) -> Result<Report> {
         let result = self.atomically(|store| {
             let command = statement.bind(store.catalog(), &store.options)?;
@@ -175,10 +183,39 @@ impl<'d> Database<'d> {
             })
         });
         if result.is_err() {
+            if !self.is_loading_dump {
+                self.store.end_block();
+            }
             // If the disk fails here too, opening the database again undoes the statement.
             self.store.roll_back().ok();
         }
         result
+    }
+
+    /// Returns whether a `BEGIN` has run, and its `COMMIT` has not.
+    pub fn is_in_transaction(&self) -> bool {
+        self.store.is_in_block()
+    }
+
+    /// Undoes the statements since `BEGIN`, for a caller that stops before their `COMMIT`.
+    pub fn roll_back(&mut self) {
+        if self.is_in_transaction() {
+            self.is_loading_dump = false;
+            self.store.end_block();
+            self.store.roll_back().ok();
+        }
+    }
+
+    /// Starts a block in which a statement that fails undoes only itself.
+    pub(crate) fn begin_dump(&mut self) {
+        self.store.begin_block();
+        self.is_loading_dump = true;
+    }
+
+    /// Commits that block, if there is one.
+    pub(crate) fn commit_dump(&mut self) -> Result<()> {
+        self.is_loading_dump = false;
+        self.run_command(crate::plan::Command::Commit)
     }
 
     /// Writes everything that the engines have deferred, such as dirty pages and memtables, and

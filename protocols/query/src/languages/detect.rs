@@ -56,10 +56,7 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
                 '/' if rest.starts_with("/*") => (through("*/"), true),
                 '\'' | '"' | '`' => (through(&rest[..1]), false),
                 _ if is_word(first) => (rest.find(|c| !is_word(c)), false),
-                _ => (
-                    Some(first.len_utf8()),
-                    first.is_whitespace() || first == '\u{feff}',
-                ),
+                _ => (Some(first.len_utf8()), first.is_whitespace()),
             };
             let word;
             (word, rest) = rest.split_at(length.unwrap_or(rest.len()));

@@ -276,7 +276,7 @@ fn token_at(text: &str, start: usize, dialect: Dialect) -> Result<(Option<Token>
         && rest[1..].starts_with(|c: char| c.is_ascii_digit())
         && !text[..start].ends_with(|c| is_word(c) || ".)]".contains(c));
     Ok(match first {
-        _ if first.is_whitespace() || first == '\u{feff}' => (None, first.len_utf8()),
+        _ if first.is_whitespace() => (None, first.len_utf8()),
         _ if dialect.line_comments.iter().any(|it| rest.starts_with(it)) => {
             (None, rest.find(['\n', '\r']).unwrap_or(rest.len()))
         }

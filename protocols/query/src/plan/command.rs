@@ -70,6 +70,10 @@ pub(crate) enum Command {
     Sequence(Vec<Command>),
     /// Runs steps that depend on each other's results, and then the command that they return.
     Procedure(Procedure),
+    /// Starts a block of statements that take effect together, or not at all.
+    Begin,
+    /// Ends that block.
+    Commit,
     /// Does nothing, as `IF EXISTS` or `IF NOT EXISTS` asked. The text gives the reason.
     Nothing(String),
     /// Ignores a statement, with a warning that gives the reason.

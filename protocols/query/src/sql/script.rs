@@ -28,9 +28,10 @@ const ERRORS_MAX: usize = 100;
 struct Reader {
     statements: Vec<Statement>,
     context: Context,
-    /// The `BEGIN` of a dump of SQLite, until its `COMMIT`.
+    /// The last `BEGIN`, until its `COMMIT`.
     unfinished: Option<Range<usize>>,
-    are_keys_off: bool,
+    /// The database that the script has chosen with `USE` or `\connect`.
+    database: Option<String>,
     /// Whether the reader is inside a dump from Python. Foreign keys are off until its `COMMIT`.
     is_in_python_dump: bool,
     /// The tables that the rest of the script creates.
@@ -76,7 +77,11 @@ pub fn parse(text: &str) -> Result<Vec<Statement>> {
     }
     if let Some(begin) = reader.unfinished.take() {
         let error = Error::new("this transaction does not end").expected("COMMIT");
-        return Err(error.help("The file may be cut short.").at(begin));
+        return Err(error
+            .help(
+                "The text may be cut short. BEGIN and COMMIT must be in the same file or argument.",
+            )
+            .at(begin));
     }
     reader.add_keys();
     Ok(reader.statements)
@@ -118,7 +123,7 @@ impl Reader {
                 .remove(position.expect("every created table is listed"));
         }
         if let Some(kind) = skipped::kind(text, self.context.is_dump) {
-            self.note_setting(text, &range);
+            self.note_setting(text, &range)?;
             let is_from_sqlite = self.context.is_from_sqlite;
             self.push(
                 range,
@@ -150,19 +155,34 @@ impl Reader {
     }
 
     /// Records a setting of a skipped statement that affects later ones.
-    fn note_setting(&mut self, text: &str, range: &Range<usize>) {
+    fn note_setting(&mut self, text: &str, range: &Range<usize>) -> Result<()> {
         let value = words(text)
             .nth(3)
             .map(|it| unquoted(it.1))
             .unwrap_or_default();
         if starts_with(text, "SET check_function_bodies") {
             self.context.is_dump = true;
-        } else if starts_with(text, "BEGIN") && self.context.is_from_sqlite {
+        } else if starts_with(text, "BEGIN") || starts_with(text, "START") {
             self.unfinished = Some(range.clone());
         } else if starts_with(text, "COMMIT") || starts_with(text, "END") {
+            if words(text).any(|word| is_same_name(word.1, "CHAIN")) {
+                return Err(super::errors::unsupported("`AND CHAIN`").at(range.clone()));
+            }
             self.unfinished = None;
             if std::mem::take(&mut self.is_in_python_dump) {
                 self.set_sqlite_keys_off(false);
+            } else if !self.context.are_keys_off {
+                self.add_keys();
+            }
+        } else if ["USE", "\\ c", "\\ connect"]
+            .iter()
+            .any(|verb| starts_with(text, verb))
+        {
+            let name = unquoted(words(text).last().unwrap_or_default().1);
+            // The tables of two databases would be mixed up. A server's own database has none.
+            if name != "postgres" && *self.database.get_or_insert_with(|| name.clone()) != name {
+                let error = Error::new("the script uses a second database");
+                return Err(error.expected("one for each directory").at(range.clone()));
             }
         } else if starts_with(text, "SET search_path") {
             self.context.schema = Some(value).filter(|it| !it.is_empty() && !it.starts_with('$'));
@@ -170,10 +190,11 @@ impl Reader {
             let off = ["off", "0", "false", "no"];
             self.set_sqlite_keys_off(off.iter().any(|it| is_same_name(it, &value)));
         }
+        Ok(())
     }
 
     fn set_sqlite_keys_off(&mut self, are_off: bool) {
-        self.are_keys_off = are_off;
+        self.context.are_keys_off = are_off;
         self.context.is_from_sqlite = true;
         self.context.is_dump |= are_off;
         if !are_off {
@@ -192,7 +213,7 @@ impl Reader {
                     let parent = reference.parent.value.clone();
                     let is_forward =
                         self.is_later(&parent) && !is_same_name(&parent, &create.name.value);
-                    if is_forward || self.are_keys_off {
+                    if is_forward || self.context.are_keys_off {
                         self.postponed.push(Postponed {
                             table: create.name.value.clone(),
                             parent,
@@ -207,7 +228,9 @@ impl Reader {
                     |name: &str| objects.iter().any(|it| is_same_name(&it.name.value, name));
                 self.postponed.retain(|it| !is_dropped(&it.table));
             }
-            Syntax::Query(_) | Syntax::Update(..) | Syntax::Delete(_) if !self.are_keys_off => {
+            Syntax::Query(_) | Syntax::Update(..) | Syntax::Delete(_)
+                if !self.context.are_keys_off =>
+            {
                 self.add_keys();
             }
             _ => {}

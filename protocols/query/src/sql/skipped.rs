@@ -1,18 +1,19 @@
-//! Statements that have no meaning here. None of them can change the answer to a query.
+//! Statements that are recognised by their first words. Most have no meaning here, and cannot change
+//! the answer to a query. The exceptions are `BEGIN`, `COMMIT` and `DROP DATABASE`.
 
 use super::split::{starts_with, words};
 use crate::catalog::{Catalog, is_same_name};
 use crate::languages::Bind;
 use crate::plan::Command;
-use crate::{Options, Result};
+use crate::{Error, Options, Result};
 
-/// A statement that does nothing, with the name of its kind.
+/// Such a statement, with the name of its kind.
 pub(super) struct Skipped {
     pub(super) kind: &'static str,
     pub(super) is_from_sqlite: bool,
 }
 
-/// The beginnings of statements that are always skipped. A function only matters if something calls
+/// The beginnings of statements that are never parsed. A function only matters if something calls
 /// it, and that fails.
 #[rustfmt::skip]
 const ALWAYS: &[&str] = &[
@@ -125,7 +126,14 @@ impl Bind for Skipped {
     }
 
     fn skipped(&self) -> Option<&str> {
-        Some(self.kind)
+        const MEANINGFUL: [&str; 5] = [
+            "BEGIN",
+            "START TRANSACTION",
+            "COMMIT",
+            "END",
+            "DROP DATABASE",
+        ];
+        Some(self.kind).filter(|kind| !MEANINGFUL.contains(kind))
     }
 
     fn caveat(&self) -> Option<&str> {
@@ -133,7 +141,15 @@ impl Bind for Skipped {
             .then_some(super::dump::Dialect::Sqlite.caveat())
     }
 
-    fn bind(&self, _: &Catalog, _: &Options) -> Result<Command> {
-        Ok(Command::Nothing(format!("skipped {}", self.kind)))
+    fn bind(&self, catalog: &Catalog, _: &Options) -> Result<Command> {
+        Ok(match self.kind {
+            "BEGIN" | "START TRANSACTION" => Command::Begin,
+            "COMMIT" | "END" => Command::Commit,
+            "DROP DATABASE" if catalog.tables().next().is_some() => {
+                let error = Error::new("DROP DATABASE cannot remove the tables that exist");
+                return Err(error.help("Drop them by name, or use a new directory."));
+            }
+            kind => Command::Nothing(format!("skipped {kind}")),
+        })
     }
 }

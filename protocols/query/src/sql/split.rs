@@ -129,10 +129,7 @@ fn lexeme(rest: &str) -> Result<(usize, bool)> {
         '/' if rest.starts_with("/*") => (through("*/", "comment")?, true),
         '-' if rest.starts_with("--") => (line_length(rest), true),
         _ if is_word(first) => (rest.find(|c| !is_word(c)).unwrap_or(rest.len()), false),
-        _ => (
-            first.len_utf8(),
-            first.is_whitespace() || first == '\u{feff}',
-        ),
+        _ => (first.len_utf8(), first.is_whitespace()),
     })
 }
 

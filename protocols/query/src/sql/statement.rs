@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::binder::Binder;
 use super::split::{starts_with, words};
 use super::syntax::{self, Parsed, Syntax};
-use crate::catalog::Catalog;
+use crate::catalog::{Action, Catalog, ForeignKey, is_same_name};
 use crate::languages::Bind;
 use crate::plan::Command;
-use crate::{Language, Options, Result, exec};
+use crate::{Error, Language, Options, Result, exec};
 
 /// The memory that a word needs while its statement is parsed and planned.
 const WORD_BYTES: usize = 400;
@@ -24,6 +24,8 @@ pub(super) struct Context {
     pub(super) is_dump: bool,
     /// Whether long numbers are real numbers, which `sqlite3` prints with up to 20 digits.
     pub(super) is_from_sqlite: bool,
+    /// Whether the script has turned foreign keys off.
+    pub(super) are_keys_off: bool,
 }
 
 /// A statement whose syntax has been checked, unless it is huge.
@@ -81,6 +83,24 @@ impl Checked {
         self.parsed = is_kept.then_some(parsed);
     }
 
+    /// Refuses a change that a foreign key would pass on, although the script has turned keys off.
+    fn refuse_actions(&self, catalog: &Catalog, command: Command) -> Result<Command> {
+        let acts = |key: &ForeignKey| {
+            let (parent, action) = match &command {
+                Command::Update { table, .. } => (table, key.on_update),
+                Command::Delete { table, .. } => (table, key.on_delete),
+                _ => return false,
+            };
+            action != Action::Refuse && is_same_name(&key.parent, &parent.name)
+        };
+        let mut keys = catalog.tables().flat_map(|table| &table.foreign_keys);
+        if self.context.are_keys_off && keys.any(acts) {
+            let error = Error::new("an existing foreign key would pass this change on");
+            return Err(error.help("Only a file with `--dialect sqlite` can turn it off."));
+        }
+        Ok(command)
+    }
+
     /// Leaves out a constraint, and returns the statement that adds it.
     pub(super) fn postpone(&mut self, constraint: usize) -> Self {
         if let Role::AllBut(left_out) = &mut self.role {
@@ -122,8 +142,10 @@ impl Bind for Checked {
             }
             Syntax::ShowTables => Ok(binder.show_tables()),
             Syntax::Insert(insert) => binder.insert(insert),
-            Syntax::Update(target, assignments) => binder.update(target, assignments),
-            Syntax::Delete(target) => binder.delete(target),
+            Syntax::Update(target, assignments) => {
+                self.refuse_actions(catalog, binder.update(target, assignments)?)
+            }
+            Syntax::Delete(target) => self.refuse_actions(catalog, binder.delete(target)?),
             Syntax::CreateTable(table) => match &self.role {
                 Role::AllBut(left_out) => binder.create_table(table, left_out, options),
                 Role::OnlyConstraint(position) => binder.add_postponed(table, *position),

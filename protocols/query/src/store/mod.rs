@@ -84,6 +84,8 @@ pub(crate) struct Store<'d> {
     metadata: Metadata,
     /// The metadata before the current statement, if the statement has changed it.
     committed: Option<Metadata>,
+    /// The metadata before the current block of statements, if there is one.
+    before_block: Option<Metadata>,
     /// The last identifier given to a table, an index or a view.
     last_id: u32,
     /// The writers of the tables that the statement is changing, by their identifiers.
@@ -129,6 +131,7 @@ impl<'d> Store<'d> {
             last_id: metadata.last_id(),
             metadata,
             committed: None,
+            before_block: None,
             writers: BTreeMap::new(),
             unchecked: Vec::new(),
             written: Vec::new(),
@@ -232,11 +235,16 @@ impl<'d> Store<'d> {
     }
 
     /// Makes the current statement's changes durable, and does the engine's due background work.
-    /// Returns the size of the keys and values that the statement wrote to each region.
+    /// Within a block, that waits for its end. Returns the size of the keys and values that the
+    /// statement wrote to each region.
     pub(crate) fn commit(&mut self) -> Result<Vec<(Region, u64)>> {
         self.finish_statement()?;
         self.save_counts()?;
-        let spaces = self.kv.commit()?;
+        let spaces = if self.is_in_block() {
+            self.kv.keep()?
+        } else {
+            self.kv.commit()?
+        };
         self.committed = None;
         let mut written = std::mem::take(&mut self.written);
         written.extend(self.by_region(&spaces));
@@ -252,6 +260,23 @@ impl<'d> Store<'d> {
             self.metadata = committed;
         }
         self.kv.roll_back()
+    }
+
+    pub(crate) fn is_in_block(&self) -> bool {
+        self.before_block.is_some()
+    }
+
+    /// Starts a block of statements that take effect together, unless one has started.
+    pub(crate) fn begin_block(&mut self) {
+        (self.before_block).get_or_insert_with(|| self.metadata.clone());
+    }
+
+    /// Makes the block part of the current statement, so that both are committed or rolled back.
+    pub(crate) fn end_block(&mut self) {
+        if let Some(before) = self.before_block.take() {
+            self.committed = Some(before);
+            self.kv.forget_kept();
+        }
     }
 
     /// Returns the total cost so far. This is cheap.

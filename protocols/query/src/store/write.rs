@@ -124,6 +124,9 @@ impl<'d> Store<'d> {
     /// Merges a table's buffered rows, computes its statistics again, commits, and compacts the
     /// table's engine.
     pub(crate) fn vacuum(&mut self, table: &Arc<Table>) -> Result<()> {
+        if self.is_in_block() {
+            return Err(Error::new("VACUUM cannot run between BEGIN and COMMIT"));
+        }
         self.finish_writing(table)?;
         layout::of(table).vacuum(&mut self.kv, table)?;
         for index in &table.indexes {

@@ -1,6 +1,7 @@
 //! Tests that use only the public interface.
 
 mod analytics;
+mod blocks;
 mod columns;
 mod cypher;
 mod damage;

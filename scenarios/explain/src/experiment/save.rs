@@ -115,7 +115,6 @@ impl Variant {
 /// Splits a text into the header from an earlier save, whose digest is no longer valid, and the
 /// remainder.
 fn split_header(text: &str) -> (&str, &str) {
-    let text = text.trim_start_matches('\u{feff}');
     if text.starts_with(HEADER_START)
         && let Some((header, rest)) = text.split_once(HEADER_END)
         && header.lines().all(|line| line.starts_with('#'))

@@ -9,12 +9,14 @@ use std::{env, iter};
 
 use super::LAUNCHER_FLAG;
 
-/// The prefixes of the inherited variables, which locate interpreters and libraries or turn on
-/// logs.
-const INHERITED: &str = "PATH HOME USER LD_LIBRARY_PATH DYLD_ NIX_ XDG_ ASDF_ MISE_ PYENV_ \
-    VIRTUAL_ENV CONDA_ PYTHONPATH PYTHONHOME NODE_PATH NODENV_ NVM_ VOLTA_ RBENV_ RUBYLIB GEM_ \
-    BUNDLE_ JAVA_HOME CLASSPATH DOTNET_ROOT ERL_LIBS DENO_DIR RUST_LOG RUST_BACKTRACE \
-    PYTHONUNBUFFERED";
+/// The names of the inherited variables, which locate interpreters and libraries or turn on logs.
+/// None of them holds a password or a token.
+const INHERITED: &str = "PATH HOME USER LD_LIBRARY_PATH DYLD_LIBRARY_PATH NIX_LD NIX_LD_LIBRARY_PATH \
+    XDG_CONFIG_HOME XDG_DATA_HOME ASDF_DIR ASDF_DATA_DIR MISE_DATA_DIR VOLTA_HOME \
+    PYENV_ROOT PYENV_VERSION VIRTUAL_ENV CONDA_PREFIX PYTHONPATH PYTHONHOME PYTHONUNBUFFERED \
+    NODE_PATH NODENV_ROOT NODENV_VERSION RBENV_ROOT RBENV_VERSION RUBYLIB GEM_HOME GEM_PATH \
+    BUNDLE_GEMFILE BUNDLE_PATH JAVA_HOME CLASSPATH DOTNET_ROOT ERL_LIBS DENO_DIR \
+    RUST_LOG RUST_BACKTRACE";
 
 /// The inherited variables that say which libraries a server uses, and nothing about the user.
 const IMPERSONAL: &str = "LD_LIBRARY_PATH PYTHONPATH NODE_PATH JAVA_HOME CLASSPATH RUST_LOG";
@@ -269,7 +271,7 @@ fn inherited_variables() -> Vec<(OsString, OsString)> {
             let folders = env::split_paths(&value).map(|folder| here.join(folder));
             value = env::join_paths(folders).unwrap_or(value);
         }
-        if INHERITED.split(' ').any(|it| text.starts_with(it)) {
+        if INHERITED.split(' ').any(|inherited| text == inherited) {
             variables.push((name, value));
         }
     }

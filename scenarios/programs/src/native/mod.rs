@@ -143,7 +143,10 @@ fn prepare(
     commands: Commands,
     tier: Option<Tier>,
 ) -> Result<Arc<dyn Program>, Problem> {
-    let folder = tempfile::Builder::new().prefix("seedbed-nodes-").tempdir();
+    let mut builder = tempfile::Builder::new();
+    #[cfg(unix)]
+    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+    let folder = builder.prefix("seedbed-nodes-").tempdir();
     let folder = folder.map_err(|it| cannot("create a temporary folder", &it))?;
     let probed = (tier != Some(Tier::Recorded)).then(|| {
         let launcher = launcher.ok_or("this executable cannot launch traced nodes")?;

@@ -5,7 +5,8 @@ use seedbed_storage::EngineKind;
 
 use super::StoreError;
 
-const NAME: &str = "STORE";
+/// The name of the file without which a directory is not opened as a store.
+pub const NAME: &str = "STORE";
 const NAME_IN_THE_MAKING: &str = "STORE.new";
 const HEAD: &str = "seedbed store, format 1, engine ";
 /// The maximum number of bytes that are read from the marker file.

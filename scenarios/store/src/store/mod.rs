@@ -43,6 +43,7 @@ use seedbed_text::synonyms::meant;
 
 use batch::Batch;
 
+pub use marker::NAME as MARKER_NAME;
 pub use salvage::Salvaged;
 pub use seedbed_storage::{Durability, Loss};
 pub use show::SCHEMA;

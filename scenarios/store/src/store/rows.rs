@@ -12,7 +12,7 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use seedbed_storage::KEY_BYTES_MAX;
-use seedbed_text::csv::{is_formula, push_field};
+use seedbed_text::csv::{needs_apostrophe, push_field};
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::json::{find_field, syntax_problem};
 use seedbed_text::near::{nearest, quoted};
@@ -53,8 +53,7 @@ pub enum Spelling {
 pub enum Form {
     /// One JSON object per line.
     JsonLines,
-    /// A table with a header. The header determines whether commas, semicolons or tabs separate the
-    /// cells.
+    /// A table with a header. The header determines the separator.
     Csv,
 }
 
@@ -63,15 +62,17 @@ pub enum Form {
 pub enum Table {
     /// Cells are separated by commas, and quoted if necessary.
     Csv,
+    /// The same without the apostrophes that keep a spreadsheet from running a cell.
+    RawCsv,
     /// Cells are separated by tabs. Within a cell, a tab, line feed, carriage return and backslash
-    /// are written as `\t`, `\n`, `\r` and `\\`.
+    /// are written as `\t`, `\n`, `\r` and `\\`. A cell in quotes begins with `\"`.
     Tsv,
 }
 
 impl Table {
     const fn separator(self) -> char {
         match self {
-            Self::Csv => ',',
+            Self::Csv | Self::RawCsv => ',',
             Self::Tsv => '\t',
         }
     }
@@ -206,26 +207,20 @@ pub fn cells(key: &[u8], value: &[u8], table: Table, spelling: Spelling) -> Resu
             let shown = key.escape_ascii();
             format!("the {what} of the row \"{shown}\" is not text; --hex prints bytes as digits")
         })?;
-        Ok::<_, String>(match table {
-            Table::Csv if needs_apostrophe(&text) || text.contains([';', '\t']) => {
-                let mut field = String::new();
-                push_field(&text, needs_apostrophe(&text), &mut field);
-                field
-            }
-            // Without quotes, a row of two empty cells would be skipped when it is read.
-            Table::Csv
-                if text.contains([',', '"', '\n', '\r'])
-                    || (key.is_empty() && value.is_empty()) =>
-            {
-                format!("\"{}\"", text.replace('"', "\"\""))
-            }
-            Table::Csv => text,
-            Table::Tsv => text
+        let mut cell = String::new();
+        if table == Table::Tsv {
+            cell.extend(is_quoted(&text).then_some('\\'));
+            cell += &text
                 .replace('\\', "\\\\")
                 .replace('\t', "\\t")
                 .replace('\n', "\\n")
-                .replace('\r', "\\r"),
-        })
+                .replace('\r', "\\r");
+        } else if !text.is_empty() || (key.is_empty() && value.is_empty()) {
+            // Without quotes, a row of two empty cells would be skipped when it is read.
+            let is_protected = table == Table::Csv && needs_apostrophe(&text);
+            push_field(&text, is_protected, &mut cell);
+        }
+        Ok::<_, String>(cell)
     };
     let separator = table.separator();
     Ok(format!(
@@ -235,10 +230,9 @@ pub fn cells(key: &[u8], value: &[u8], table: Table, spelling: Spelling) -> Resu
     ))
 }
 
-/// Returns whether a cell of CSV gets an apostrophe, so that a spreadsheet does not run it. A cell
-/// that only looks protected gets one too, so that loading can always remove it.
-fn needs_apostrophe(text: &str) -> bool {
-    is_formula(text.trim_start_matches('\''))
+/// Returns whether a cell looks as if a spreadsheet had put it in quotes.
+fn is_quoted(cell: &str) -> bool {
+    cell.len() > 1 && cell.starts_with('"') && cell.ends_with('"')
 }
 
 /// Converts bytes to text, or returns `None` if they are not valid UTF-8.

@@ -221,21 +221,24 @@ fn a_bad_line_of_json_is_told_with_its_place_and_what_was_expected() {
 #[test]
 fn a_bad_line_of_csv_is_told_with_its_place_and_what_was_expected() {
     let told = |text: &str| mistake(text, Form::Csv, Spelling::Hex);
-    let header = "expected the header `key,value`";
+    let header = "expected one column `key` and one `value`";
     let closing = "quotes around the value, with each inner quote doubled";
     for (text, expected) in [
-        ("", format!("1:1: the file is empty; {header}")),
+        (
+            "",
+            "1:1: the file is empty; expected a header with the names of the columns".to_owned(),
+        ),
         (
             "schlüssel,wert\n",
             format!("1:1: the header is `schlüssel,wert`; {header}"),
         ),
         (
             "key,value\n00,11\n\n00,11,22\n",
-            "4:1: there are 3 values in this row; expected two, a key and a value".to_owned(),
+            "4:7: this row has 3 values; expected 2, as in the header".to_owned(),
         ),
         (
             "key,value\r\n00\r\n",
-            "2:1: there is one value in this row; expected two, a key and a value".to_owned(),
+            "2:3: this row has 1 value; expected 2, as in the header".to_owned(),
         ),
         (
             "key,value\n\"00\",0\n",

@@ -1,9 +1,9 @@
 //! Loads the dump of another database from a file.
 
-use seedbed_query::sql::dump::{self, Dialect, DumpError, Queries, Restored};
+use encoding_rs::Encoding;
+use seedbed_query::sql::dump::{self, Dialect, DumpError, Losses, Queries, Restored};
 use seedbed_query::{Database, Error};
 use seedbed_text::diagnostic::{Diagnostic, Origin};
-use seedbed_text::encoding::Decoder;
 
 use super::Source;
 use crate::script::problem;
@@ -63,16 +63,18 @@ impl Dump {
     /// Loads the file, and passes each of its queries to `queries`.
     ///
     /// # Errors
-    /// Returns the first error that stops the load. What was loaded until then stays.
+    /// Returns the first error that stops the load. A database in a directory is then unchanged.
     pub fn load<E: From<Box<Diagnostic>>>(
         &self,
         database: &mut Database<'_>,
         source: &Source<'_>,
+        losses: Losses,
         queries: &mut Queries<'_, E>,
     ) -> Result<Restored, E> {
         let restored = dump::load(
             database,
             self.dialect,
+            losses,
             &mut chunks(source),
             &mut |database, text| queries(database, text).map_err(Stop::Query),
         );
@@ -99,19 +101,25 @@ impl<E> From<DumpError> for Stop<E> {
     }
 }
 
-/// Returns the parts of a file in order, without a byte-order mark and converted from UTF-16.
+/// Returns the parts of a file in order. They are decoded only after a byte-order mark, because a
+/// dump of MySQL has binary values among its text.
 fn chunks<'a>(source: &'a Source<'_>) -> impl FnMut() -> Result<Vec<u8>, Error> + 'a {
-    let (mut offset, mut decoder) = (0, Decoder::default());
+    let has_mark = source(0).is_ok_and(|start| Encoding::for_bom(&start).is_some());
+    let (mut offset, mut decoder) = (0, has_mark.then(|| super::decoder("")));
     move || loop {
         let bytes = source(offset).map_err(Error::new)?;
         offset += bytes.len() as u64;
-        let text = match bytes[..] {
-            [] => std::mem::take(&mut decoder).finish(),
-            _ => decoder.feed(&bytes).map(Into::into),
+        let text = match decoder.as_mut() {
+            None => return Ok(bytes),
+            Some(active) if !bytes.is_empty() => active.feed(&bytes),
+            Some(_) => decoder.take().expect("it is there").finish(&[]),
         };
-        let text = text.map_err(|it| Error::new(it.to_string()).help("save the file as UTF-8"))?;
-        if bytes.is_empty() || !text.is_empty() {
-            return Ok(text);
+        let text = text.map_err(|error| {
+            let (line, column) = (error.line, error.column);
+            Error::new(format!("{} at {line}:{column}", error.message))
+        })?;
+        if !text.is_empty() {
+            return Ok(text.into_bytes());
         }
     }
 }

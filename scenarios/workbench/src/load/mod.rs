@@ -19,7 +19,6 @@
 mod column;
 mod date;
 mod dump;
-mod header;
 mod names;
 mod notes;
 mod number;
@@ -34,7 +33,9 @@ use seedbed_query::catalog::{Column, Table, is_same_name};
 use seedbed_query::{Database, Error, Report, Type, Value};
 use seedbed_sim::DiskError;
 use seedbed_storage::EngineError;
+use seedbed_text::csv::Dialect;
 use seedbed_text::diagnostic::{Diagnostic, Problem};
+use seedbed_text::encoding::Decoder;
 use seedbed_text::near::quoted;
 
 pub use date::DateOrder;
@@ -42,7 +43,7 @@ pub use dump::Dump;
 pub(crate) use names::in_sql;
 pub use names::table_name;
 pub use number::Decimal;
-pub use rdf_xml::{RDF_XML_BYTES_MAX, load_rdf_xml};
+pub use rdf_xml::load_rdf_xml;
 pub use survey::{Options, Survey};
 pub use turtle::load_turtle;
 
@@ -54,6 +55,14 @@ use reader::{File, Headings, NO_HEADER_HELP, Reader, Syntax};
 /// Returns some of a file's bytes from an offset, or none at its end, or the reason why the file
 /// cannot be read.
 pub type Source<'a> = dyn Fn(u64) -> Result<Vec<u8>, String> + 'a;
+
+/// Returns the decoder of a file that is given to `seedbed query`.
+pub fn decoder(file: &str) -> Decoder {
+    Decoder::new(file).help(
+        "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; otherwise save it \
+         as UTF-8 (in Excel, \"CSV UTF-8\")",
+    )
+}
 
 /// The outcome of a load.
 #[derive(Clone, Debug)]
@@ -225,7 +234,7 @@ impl Survey {
     fn targets_by_position(&self, table: &Table) -> Result<Targets, Box<Diagnostic>> {
         let visible = (0..table.columns.len()).filter(|&it| !table.columns[it].is_hidden);
         let (count, columns) = (visible.clone().count(), self.columns.iter().flatten());
-        let is_tbl = matches!(self.syntax, Syntax::Table(header) if header.is_tbl);
+        let is_tbl = matches!(self.syntax, Syntax::Table(header) if matches!(header.dialect, Dialect::Strict(_)));
         if count != self.width() && (is_tbl || count != self.columns.len()) {
             let first = &columns.clone().next().expect("a row has a field").heading;
             let message = format!("this row has {}", counted(self.width() as u64, "value"));

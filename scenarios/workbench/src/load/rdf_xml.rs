@@ -6,14 +6,13 @@ use quick_xml::events::Event;
 use seedbed_encoding::Place;
 use seedbed_encoding::text::entities;
 use seedbed_query::{Database, Error};
-use seedbed_text::records::Framing;
 
 use super::reader::File;
 use super::turtle::{loaded, located};
 use super::{LoadError, Loaded, Source};
 
 /// The maximum size of a file of RDF/XML. The whole file is held in memory.
-pub const RDF_XML_BYTES_MAX: usize = 256 << 20;
+const RDF_XML_BYTES_MAX: usize = 256 << 20;
 
 /// The language that stands for `xml:lang=""`, which the parser refuses.
 const NO_LANGUAGE: &str = "x-none";
@@ -27,11 +26,12 @@ pub fn load_rdf_xml(
     name: &str,
     source: &Source<'_>,
 ) -> Result<Loaded, LoadError> {
-    let file = File { name, source };
-    let (mut lines, mut text) = (file.records()?, Vec::new());
-    while lines.advance(Framing::Lines)? && text.len() <= RDF_XML_BYTES_MAX {
-        text.extend(lines.bytes());
-    }
+    let text = read(name, source)?;
+    let source = |offset| Ok(text.as_bytes()[offset as usize..].to_vec());
+    let file = File {
+        name,
+        source: &source,
+    };
     let expanded = expand(&text).map_err(|it| located(file, it.into()))?;
     let locate = |error: &Error, offset| {
         let place = expanded.origin(offset);
@@ -74,18 +74,27 @@ pub fn load_rdf_xml(
     loaded(database, report)
 }
 
-/// Returns the text of a file with its entities replaced.
-fn expand(bytes: &[u8]) -> Result<entities::Plain<'_>, Error> {
-    if bytes.len() > RDF_XML_BYTES_MAX {
-        let error = Error::new("the file exceeds the limit of 256 MiB for RDF/XML");
-        return Err(error.help("convert it to Turtle"));
+/// Returns the text of a file, which may declare its encoding. Lines end with LF, as XML requires.
+fn read(name: &str, source: &Source<'_>) -> Result<String, LoadError> {
+    let mut bytes = Vec::new();
+    loop {
+        let chunk = source(bytes.len() as u64).map_err(Error::new)?;
+        if chunk.is_empty() {
+            break;
+        }
+        bytes.extend(chunk);
+        if bytes.len() > RDF_XML_BYTES_MAX {
+            let error = Error::new("the file exceeds the limit of 256 MiB for RDF/XML");
+            return Err(error.help("convert it to Turtle").into());
+        }
     }
-    let text = str::from_utf8(bytes).map_err(|cause| {
-        let place = cause.valid_up_to();
-        let error = Error::new("this is not UTF-8 text").at(place..place);
-        error.help("save the file as UTF-8")
-    })?;
-    // The reader would skip a second byte order mark without counting it.
+    let text = entities::to_utf8(&bytes).map_or_else(|| super::decoder(name).finish(&bytes), Ok)?;
+    Ok(text.replace("\r\n", "\n").replace('\r', "\n"))
+}
+
+/// Returns the text of a file with its entities replaced.
+fn expand(text: &str) -> Result<entities::Plain<'_>, Error> {
+    // The XML reader would skip this character without counting it.
     if text.starts_with('\u{feff}') {
         return Err(Error::new("a byte order mark is repeated").at(0..0));
     }

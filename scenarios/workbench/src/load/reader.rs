@@ -4,17 +4,16 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use seedbed_ordered::SortedMap;
-use seedbed_text::csv::{FIELDS_MAX, Field, Separator};
+use seedbed_text::csv::{Dialect, FIELDS_MAX, Field, Separator};
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::json;
 use seedbed_text::near::quoted;
 use seedbed_text::records::{Framing, Records};
+use seedbed_text::table::{self, Layout};
 use serde::de::IgnoredAny;
 
-use super::header::{self, Header};
 use super::number::is_number;
 use super::{Options, Source};
-use crate::render::counted;
 
 const OBJECT: &str = "a JSON object";
 const FORMATS: &str = "CSV, TSV, JSON or JSON Lines";
@@ -36,7 +35,7 @@ pub(super) struct File<'a> {
 /// The format of a file.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Syntax {
-    Table(Header),
+    Table(Layout),
     Json(Objects),
 }
 
@@ -83,7 +82,7 @@ pub(super) struct Reader<'a> {
     /// The characters that may come next in a JSON array.
     allowed: &'static str,
     /// The current object with `null` in place of each `NaN`, if it has any.
-    pub(super) without_nan: Option<Vec<u8>>,
+    pub(super) without_nan: Option<String>,
 }
 
 impl<'a> File<'a> {
@@ -91,22 +90,21 @@ impl<'a> File<'a> {
         let mut offset = 0;
         let chunks: Chunks<'a> =
             Box::new(move || (self.source)(offset).inspect(|chunk| offset += chunk.len() as u64));
-        let mut records = Records::new(self.name, chunks);
+        let mut records = Records::with_decoder(super::decoder(self.name), chunks);
         records.accept_cr_line_ends()?;
         Ok(records)
     }
 
     /// Detects the format from the extension, or else from the first characters.
     pub(super) fn syntax(self, options: Options) -> Result<Syntax, Box<Diagnostic>> {
-        let mut records = self.records()?;
-        let start = records
-            .peek(|text| text.len() >= START_BYTES)?
-            .trim_ascii_start();
-        if start.starts_with(b"PAR1\x15") {
+        // A file that cannot be read fails below.
+        let bytes = (self.source)(0).unwrap_or_default();
+        let refuse = |problem: Problem| Box::new(problem.locate_in(self.name, "", Origin::START));
+        if bytes.starts_with(b"PAR1\x15") {
             let problem = Problem::new(0..0, "this is a Parquet file")
                 .expected(FORMATS)
                 .help("`seedbed decode FILE --format value` prints its rows as JSON Lines");
-            return Err(records.locate(problem));
+            return Err(refuse(problem));
         }
         let archives: [&[u8]; 4] = [
             b"PK\x03\x04",
@@ -114,17 +112,21 @@ impl<'a> File<'a> {
             b"\xd0\xcf\x11",
             b"SQLite format 3\0",
         ];
-        if archives.iter().any(|magic| start.starts_with(magic)) {
+        if archives.iter().any(|magic| bytes.starts_with(magic)) {
             let problem = Problem::new(0..0, "this is a binary file")
                 .expected(FORMATS)
                 .help("unpack the file, or export its table as CSV");
-            return Err(records.locate(problem));
+            return Err(refuse(problem));
         }
+        let mut records = self.records()?;
+        let start = records
+            .peek(|text| text.len() >= START_BYTES)?
+            .trim_ascii_start();
         if is_xml(&start[..start.len().min(START_BYTES)]) {
             let problem = Problem::new(0..0, "this is XML or HTML")
                 .expected(FORMATS)
                 .help("give RDF/XML the extension .rdf, and convert other XML to CSV or JSON");
-            return Err(records.locate(problem));
+            return Err(refuse(problem));
         }
         let in_array = start.strip_prefix(b"[").map(<[u8]>::trim_ascii_start);
         let starts_as_json = in_array.unwrap_or(start).starts_with(b"{");
@@ -140,12 +142,25 @@ impl<'a> File<'a> {
                 .map_or(Objects::Concatenated, Objects::Wrapped),
             _ => Objects::OnePerLine,
         });
-        match extension.as_deref() {
-            Some("jsonl" | "ndjson" | "json") => Ok(json),
-            Some("tsv" | "tab") => header::find(self, Separator::Tab, options).map(Syntax::Table),
-            _ if starts_as_json => Ok(json),
-            _ => header::find(self, Separator::Comma, options).map(Syntax::Table),
+        let separator = match extension.as_deref() {
+            Some("jsonl" | "ndjson" | "json") => return Ok(json),
+            Some("tsv" | "tab") => Some(Separator::Tab),
+            _ if starts_as_json => return Ok(json),
+            _ => None,
+        };
+        let table = table::Options {
+            separator,
+            lacks_header: options.lacks_header,
+            headings: &[],
+            is_raw: options.is_raw,
+        };
+        let mut layout = Layout::find(&mut records, table)?;
+        // In the output of TPC-H's generator, spaces are part of the values.
+        let has_bars = layout.dialect.separator() == Separator::Bar;
+        if options.lacks_header && has_bars && self.name.ends_with(".tbl") {
+            layout.dialect = Dialect::Strict(Separator::Bar);
         }
+        Ok(Syntax::Table(layout))
     }
 
     /// Returns the offset of the rows in a file such as `{"count": 2, "items": [{…}, {…}]}`. An
@@ -153,7 +168,7 @@ impl<'a> File<'a> {
     fn wrapped_rows(self) -> Option<usize> {
         let (mut records, mut found) = (self.records().ok()?, None);
         while records.advance(Framing::JsonObjects).ok()? {
-            let text = std::str::from_utf8(records.bytes()).ok()?;
+            let text = records.text();
             if text.trim_ascii().is_empty() {
                 continue;
             }
@@ -212,15 +227,14 @@ impl<'a> Reader<'a> {
         );
         if let Syntax::Json(Objects::Wrapped(offset)) = syntax {
             reader.records.advance(Framing::Bytes(offset))?;
-        } else if let Syntax::Table(header) = syntax {
-            for _ in 0..=header.position {
-                reader.advance()?;
-            }
-            let names = reader.read_header(header);
+        } else if let Syntax::Table(mut layout) = syntax {
+            let fields = layout.header(&mut reader.records)?;
+            reader.syntax = Syntax::Table(layout);
+            let names = reader.name_columns(layout, &fields);
             headings.names = names.map_err(|problem| reader.locate(problem))?;
-            if !header.has_names() {
+            if !layout.has_names() {
                 reader.records = file.records()?;
-                for _ in 0..header.skipped {
+                for _ in 0..layout.skipped {
                     reader.advance()?;
                 }
             }
@@ -228,21 +242,24 @@ impl<'a> Reader<'a> {
         Ok((reader, headings))
     }
 
+    /// Leaves the apostrophes in the rows from here on. Each shows that its value is text.
+    pub(super) fn keep_apostrophes(&mut self) {
+        if let Syntax::Table(layout) = &mut self.syntax {
+            layout.is_raw = true;
+        }
+    }
+
     /// Moves to the next row. Returns `false` at the end of the file.
     pub(super) fn advance(&mut self) -> Result<bool, Box<Diagnostic>> {
         self.without_nan = None;
         let has_row = match self.syntax {
-            Syntax::Table(header) => return self.records.advance(header.dialect().framing()),
+            Syntax::Table(layout) => return self.records.advance(layout.dialect.framing()),
             Syntax::Json(Objects::OnePerLine) => self.records.advance(Framing::JsonLines(OBJECT)),
             Syntax::Json(Objects::Concatenated) => self.records.advance(Framing::JsonObjects),
             Syntax::Json(Objects::InArray | Objects::Wrapped(_)) => self.advance_in_array(),
         };
-        self.without_nan = without_nan(self.records.bytes());
+        self.without_nan = without_nan(self.records.text());
         has_row
-    }
-
-    fn bytes(&self) -> &[u8] {
-        self.without_nan.as_deref().unwrap_or(self.records.bytes())
     }
 
     /// Moves to the next object of an array, and checks the punctuation before it.
@@ -284,21 +301,18 @@ impl<'a> Reader<'a> {
         &self,
         headings: &mut Headings,
     ) -> Result<Option<Vec<Cell<'_>>>, Box<Diagnostic>> {
-        let cells = text_of(self.bytes()).and_then(|text| match self.syntax {
-            // With only one column, an empty line is the way to write NULL.
-            Syntax::Table(header) if headings.names.len() == 1 => {
-                table_cells(text, header, headings)
-            }
-            _ if text.trim_ascii().is_empty() => Ok(None),
-            Syntax::Table(header) => table_cells(text, header, headings),
+        let text = self.text();
+        let cells = match self.syntax {
+            Syntax::Table(layout) => layout.row(text).map(|row| row.map(table_cells)),
+            Syntax::Json(_) if text.trim_ascii().is_empty() => Ok(None),
             Syntax::Json(_) => self.json_cells(text, headings).map(Some),
-        });
+        };
         cells.map_err(|problem| self.locate(problem))
     }
 
-    /// Returns the current row, whose cells have been read.
+    /// Returns the current row.
     pub(super) fn text(&self) -> &str {
-        text_of(self.bytes()).unwrap_or_default()
+        self.without_nan.as_deref().unwrap_or(self.records.text())
     }
 
     /// Returns the span of the whole current row, which is empty at the end of the file.
@@ -339,30 +353,21 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn read_header(&self, header: Header) -> Result<Vec<(String, Excerpt)>, Problem> {
-        let fields = header.dialect().fields(text_of(self.records.bytes())?)?;
-        let mut names = fields
-            .iter()
-            .map(|field| &field.text)
-            .filter(|it| !it.is_empty());
-        let expected = "a header with the names of the columns";
-        if names.clone().next().is_none() {
-            let expected = if header.has_names() {
-                expected
-            } else {
-                "a row"
-            };
-            return Err(Problem::new(0..0, "the file is empty").expected(expected));
-        }
-        if !header.has_names() {
+    fn name_columns(
+        &self,
+        layout: Layout,
+        fields: &[Field<'_>],
+    ) -> Result<Vec<(String, Excerpt)>, Problem> {
+        if !layout.has_names() {
             let numbered = fields.iter().zip(1..).map(|(field, number)| {
                 (format!("column_{number}"), self.excerpt(field.span.clone()))
             });
             return Ok(numbered.collect());
         }
-        if !fields[0].text.is_empty() && names.all(|name| is_number(name)) {
+        let is_word = |field: &Field<'_>| !field.text.is_empty() && !is_number(&field.text);
+        if !fields[0].text.is_empty() && !fields.iter().any(is_word) {
             return Err(Problem::new(self.span(), "the first row has only numbers")
-                .expected(expected)
+                .expected("a header with the names of the columns")
                 .help(NO_HEADER_HELP));
         }
         let headings = fields.iter().map(|field| {
@@ -422,17 +427,17 @@ impl Headings {
 }
 
 /// Replaces each `NaN` outside strings with `null`. Python writes it, although JSON lacks it.
-fn without_nan(json: &[u8]) -> Option<Vec<u8>> {
-    if !json.contains(&b'N') {
+fn without_nan(json: &str) -> Option<String> {
+    if !json.contains('N') {
         return None;
     }
-    let (mut copy, mut is_in_string, mut is_escaped) = (Vec::new(), false, false);
-    for &byte in json {
-        is_in_string ^= byte == b'"' && !is_escaped;
-        is_escaped = byte == b'\\' && !is_escaped;
-        copy.push(byte);
-        if !is_in_string && copy.ends_with(b"NaN") {
-            copy.splice(copy.len() - 3.., *b"null");
+    let (mut copy, mut is_in_string, mut is_escaped) = (String::new(), false, false);
+    for character in json.chars() {
+        is_in_string ^= character == '"' && !is_escaped;
+        is_escaped = character == '\\' && !is_escaped;
+        copy.push(character);
+        if !is_in_string && copy.ends_with("NaN") {
+            copy.replace_range(copy.len() - 3.., "null");
         }
     }
     (copy.len() > json.len()).then_some(copy)
@@ -446,17 +451,6 @@ fn is_xml(start: &[u8]) -> bool {
     text.starts_with('<')
         && !after_tag.starts_with([',', ';', '|', '\t'])
         && signs.iter().any(|it| text.contains(it))
-}
-
-/// Returns the text of a record. Python's `csv` module ends lines with CR CR LF on Windows.
-pub(super) fn text_of(record: &[u8]) -> Result<&str, Problem> {
-    let record = record.strip_suffix(b"\r\r\n").unwrap_or(record);
-    std::str::from_utf8(record).map_err(|error| {
-        seedbed_text::encoding::not_utf8(error).help(
-            "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; otherwise \
-             save it as UTF-8 (in Excel, \"CSV UTF-8\")",
-        )
-    })
 }
 
 /// Decodes a JSON string, which is written with its quotes at `span`.
@@ -485,49 +479,11 @@ fn check_object(line: &str, syntax: Syntax) -> Result<(), Problem> {
     }
 }
 
-fn table_cells<'t>(
-    text: &'t str,
-    header: Header,
-    headings: &Headings,
-) -> Result<Option<Vec<Cell<'t>>>, Problem> {
-    let fields = header.dialect().fields(text)?;
-    // A lone `""` is a row with empty text, but spreadsheets write `"",""` for an empty row.
-    let is_blank = |field: &Field<'_>| field.text.is_empty();
-    if fields.len() > 1 && fields.iter().all(is_blank) {
-        return Ok(None);
-    }
-    let width = headings.names.len();
-    let named = headings
-        .names
-        .iter()
-        .rposition(|(name, _)| !name.is_empty());
-    let named = named.map_or(0, |last| last + 1);
-    let extra = fields.iter().skip(width).find(|field| !is_blank(field));
-    if extra.is_some() || fields.len() < named {
-        let end = fields[fields.len() - 1].span.end;
-        let message = format!("this row has {}", counted(fields.len() as u64, "value"));
-        let model = if header.has_names() {
-            "header"
-        } else {
-            "first row"
-        };
-        let expected = format!("{named}, as in the {model}");
-        return Err(match extra {
-            Some(field) => Problem::new(field.span.start..end, message).help(format!(
-                "a value that contains {} needs double quotes",
-                header.separator.name()
-            )),
-            None if fields.len() == 1 && text.contains(';') => Problem::new(end..end, message)
-                .help("if semicolons separate the values, add the first line `sep=;`"),
-            None => Problem::new(end..end, message),
-        }
-        .expected(expected));
-    }
-    let cells = fields.into_iter().take(width).enumerate();
-    let cells = cells.map(|(column, field)| Cell {
+fn table_cells(fields: Vec<Field<'_>>) -> Vec<Cell<'_>> {
+    let cells = fields.into_iter().enumerate().map(|(column, field)| Cell {
         column,
         text: (!field.span.is_empty()).then_some(field.text),
         span: field.span,
     });
-    Ok(Some(cells.collect()))
+    cells.collect()
 }

@@ -1,7 +1,7 @@
 //! The first pass over a file, which checks its rows and describes its columns.
 
 use seedbed_query::Type;
-use seedbed_text::csv::Separator;
+use seedbed_text::csv::{Dialect, Separator};
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::quoted;
 
@@ -29,6 +29,8 @@ pub struct Options {
     pub dates: Option<DateOrder>,
     /// Whether the first row of a table holds values instead of names.
     pub lacks_header: bool,
+    /// Whether an apostrophe before a formula is part of the value.
+    pub is_raw: bool,
 }
 
 /// A file whose rows are all well formed, and what its columns hold.
@@ -86,9 +88,10 @@ impl Survey {
         Self::read(input, syntax, options).or_else(|error| match syntax {
             // Many programs write tabs without any quoting. Every line must then be a whole row.
             Syntax::Table(mut header)
-                if header.separator == Separator::Tab && error.message.contains("quote") =>
+                if header.dialect.separator() == Separator::Tab
+                    && error.message.contains("quote") =>
             {
-                header.is_unquoted = true;
+                header.dialect = Dialect::PlainTabs;
                 Self::read(input, Syntax::Table(header), options).or(Err(error))
             }
             _ => Err(error),
@@ -104,6 +107,7 @@ impl Survey {
             rows: 0,
         };
         let (mut reader, mut headings) = Reader::open(input, survey.syntax)?;
+        reader.keep_apostrophes();
         if matches!(survey.syntax, Syntax::Table(header) if header.has_title) {
             let note = format!(
                 "the header is line {}; the text above it is skipped",
@@ -112,7 +116,7 @@ impl Survey {
             survey.notes.push(note);
         }
         survey.notes.extend(match syntax {
-            Syntax::Table(header) if header.is_unquoted => Some("the file has no quoting, so quotes are part of the values".to_owned()),
+            Syntax::Table(header) if header.dialect == Dialect::PlainTabs => Some("the file has no quoting, so quotes are part of the values".to_owned()),
             Syntax::Json(Objects::Wrapped(_)) => Some(
                 "the rows are the items of the file's only array of objects, and the other fields are skipped; \
                  to load it as one row, put it between `[` and `]`".to_owned(),
@@ -166,6 +170,7 @@ impl Survey {
         profiles.resize_with(headings.names.len(), Profile::default);
         survey.name_columns(headings.names, profiles, options.dates);
         survey.choose_decimals(options.decimal);
+        survey.check_header()?;
         survey.note_on_header();
         Ok(survey)
     }
@@ -184,7 +189,7 @@ impl Survey {
         let Syntax::Table(header) = self.syntax else {
             return false;
         };
-        let is_row = |line: &str| line.split(header.separator.char()).count() == width;
+        let is_row = |line: &str| line.split(header.dialect.separator().char()).count() == width;
         width > 1 && record.lines().nth(1).is_some() && record.lines().all(is_row)
     }
 
@@ -225,6 +230,31 @@ impl Survey {
                 || date::is_moment(kind) && column.notation.order.parse(text, kind).is_some()
         })?;
         (!self.is_json() && !self.lacks_header()).then_some(column.heading.origin.line)
+    }
+
+    /// Refuses a header that is a row, as a number above numbers or a date above dates shows. Years,
+    /// a rising series and words in quotes may well be headings.
+    fn check_header(&self) -> Result<(), Box<Diagnostic>> {
+        let columns = || self.columns.iter().flatten();
+        let numbers = Vec::from_iter(columns().filter_map(|it| it.name.parse::<f64>().ok()));
+        let is_series = numbers.len() > 2 && numbers.is_sorted_by(|a, b| a < b);
+        let is_value = |column: &&FileColumn| {
+            let (text, kind) = (column.heading.text(), column.kind());
+            let is_year = text.parse().is_ok_and(|year| YEARS.contains(&year));
+            is_numeric(kind) && is_number(text) && !is_year && !is_series
+                || date::is_moment(kind) && column.notation.order.parse(text, kind).is_some()
+        };
+        let has_names = !self.is_json() && !self.lacks_header();
+        let Some(FileColumn { heading, .. }) = columns().find(is_value).filter(|_| has_names)
+        else {
+            return Ok(());
+        };
+        let problem = Problem::new(heading.span.clone(), "this heading looks like a value")
+            .expected("a header with the names of the columns")
+            .help(format!(
+                "{NO_HEADER_HELP}; otherwise put the heading in quotes"
+            ));
+        Err(heading.locate(&self.file, problem))
     }
 
     fn note_on_header(&mut self) {
@@ -289,7 +319,7 @@ impl Survey {
         };
         // Between commas, `"1,2"` may well be a list and `192.168.100.101` an address. Only fractions
         // are evidence for the comma there, and any decimal point outweighs them.
-        let has_commas = header.separator == Separator::Comma;
+        let has_commas = header.dialect.separator() == Separator::Comma;
         let votes = |decimal| {
             let profiles = self.columns.iter().flatten().map(|it| &it.profile);
             let is_evidence = |kind| {
@@ -308,7 +338,7 @@ impl Survey {
             _ => Some(Decimal::Comma),
         };
         let is_disputed = votes(Decimal::Point).min(votes(Decimal::Comma)) > 0;
-        let (usual, mark) = match header.separator {
+        let (usual, mark) = match header.dialect.separator() {
             Separator::Semicolon => (Decimal::Comma, ','),
             _ => (Decimal::Point, '.'),
         };

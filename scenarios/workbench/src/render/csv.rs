@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use seedbed_query::Value;
-use seedbed_text::csv::{is_formula, push_field};
+use seedbed_text::csv::{needs_apostrophe, push_field};
 
 use super::Format;
 
@@ -29,5 +29,5 @@ pub(super) fn count_protected(row: &[Value], format: Format) -> u64 {
 }
 
 fn is_protected(text: &str, format: Format) -> bool {
-    format != Format::RawCsv && is_formula(text)
+    format != Format::RawCsv && needs_apostrophe(text)
 }

@@ -2,7 +2,7 @@
 
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_workbench::load::Dump;
-use seedbed_workbench::query::sql::dump::Dialect;
+use seedbed_workbench::query::sql::dump::{Dialect, Losses};
 use seedbed_workbench::query::{Database, Options};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, simulated_disk};
 
@@ -81,9 +81,12 @@ fn load(
 ) -> Result<String, String> {
     let source = |offset| Ok(bytes[offset as usize..].iter().take(5).copied().collect());
     let dump = Dump::check("d.sql", &source, dialect).map_err(|it| it.to_string())?;
-    let restored =
-        dump.ok_or("not a dump")?
-            .load::<Box<Diagnostic>>(database, &source, &mut |_, _| Ok(()));
+    let restored = dump.ok_or("not a dump")?.load::<Box<Diagnostic>>(
+        database,
+        &source,
+        Losses::Accept,
+        &mut |_, _| Ok(()),
+    );
     Ok(restored
         .map_err(|it| it.to_string())?
         .differences

@@ -212,9 +212,8 @@ fn guesses_are_reported() {
         ("a,b\nx,1\n,\n", "skipped 1 empty row"),
         ("a,b,\nx,1,\n", "skipped 1 empty column"),
         ("a,b\nx,1\nTotal,1\n", "line 3 looks like a total"),
-        ("1,x\n2,y\n", "line 1 looks like data"),
-        ("x,1.5\ny,2\n", "add `--no-header`"),
-        ("x,2024-03-01\ny,2024-03-02\n", "add `--no-header`"),
+        ("\"1\",x\n2,y\n", "line 1 looks like data"),
+        ("x,\"2024-03-01\"\ny,2024-03-02\n", "add `--no-header`"),
         (
             "a,b\n1,NA\n?,NA\n2,3\n",
             "`?` or `NA` is read as NULL in `a` (1 value), `b` (2 values)",

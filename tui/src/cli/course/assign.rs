@@ -23,6 +23,7 @@ use super::catalog::Catalog;
 use super::exercise::Exercise;
 use super::folder::{ASSIGNMENT_FILE, Folder, read_text};
 use super::{learn, names};
+use crate::cli::draft::Draft;
 use crate::cli::output::{OutputFile, print, tell};
 use crate::cli::progress;
 
@@ -37,7 +38,7 @@ pub(super) struct Options {
     /// The learners' names, which become the names of their folders
     #[arg(required_unless_present = "names", value_name = "NAME")]
     learners: Vec<String>,
-    /// Read the learners' names from a file, one on each line
+    /// Read the learners' names from a file: one on each line, or a table with a column `name`
     #[arg(long, value_name = "FILE")]
     names: Option<PathBuf>,
     /// The exercises, such as 4,18,109
@@ -82,6 +83,18 @@ impl Keys {
             keys.version
         );
         Ok(keys)
+    }
+
+    /// Returns the learners who have none of the folders that are called `present`.
+    pub(super) fn absent(&self, present: &[String]) -> Vec<String> {
+        let learners = Vec::from_iter(self.learners.keys().cloned());
+        let found = Vec::from_iter(
+            present
+                .iter()
+                .filter_map(|name| names::find(name, &learners)),
+        );
+        let absent = learners.iter().filter(|name| !found.contains(name));
+        absent.cloned().collect()
     }
 
     /// Returns the versions of the learner whose name matches a folder, or warns if no name does.
@@ -134,11 +147,13 @@ pub(super) fn assign(catalog: &Catalog, options: &Options) -> anyhow::Result<()>
         learners: BTreeMap::new(),
         answers: BTreeMap::new(),
     };
-    fs::create_dir_all(into).with_context(|| format!("can't create {}", into.display()))?;
+    let cannot_create = |path: &Path| format!("can't create {}", path.display());
+    let draft = Draft::of(into).with_context(|| cannot_create(into))?;
+    fs::create_dir(draft.path()).with_context(|| cannot_create(into))?;
     for (index, name) in learners.iter().enumerate() {
         // This fails if the file system treats two names as one, so learners never share a folder.
-        let path = into.join(name);
-        fs::create_dir(&path).with_context(|| format!("can't create {}", path.display()))?;
+        let path = draft.path().join(name);
+        fs::create_dir(&path).with_context(|| cannot_create(&into.join(name)))?;
         let folder = Folder::at(catalog, &path);
         let own = keys.learners.entry(name.clone()).or_default();
         let answers = keys.answers.entry(name.clone()).or_default();
@@ -159,7 +174,9 @@ pub(super) fn assign(catalog: &Catalog, options: &Options) -> anyhow::Result<()>
         )?;
     }
     let text = serde_json::to_string(&keys)? + "\n";
-    OutputFile::new(&into.join(KEYS_FILE), false)?.write(|it| it.write_all(text.as_bytes()))?;
+    let file = OutputFile::new(&draft.path().join(KEYS_FILE), false)?;
+    file.private().write(|out| out.write_all(text.as_bytes()))?;
+    draft.publish().with_context(|| cannot_create(into))?;
 
     let lines = exercises.iter().zip(&versions);
     let lines = String::from_iter(lines.map(|(it, versions)| {

@@ -119,7 +119,7 @@ fn grade_and_record(
         record.checked = digest;
         record.passed = grade.status == Status::Passed;
         record.steps = grade.steps;
-    })?;
+    });
     Ok(grade)
 }
 

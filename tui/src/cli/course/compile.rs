@@ -13,6 +13,7 @@ use anyhow::{Context, bail, ensure};
 use seedbed_scenarios::course::{Exercise, Grade, RunCount, build};
 
 use super::limits::{Ending, Limits};
+use crate::cli::draft::TemporaryFolder;
 
 /// Compiles and grades an answer. An error means that this machine cannot grade any code, and is
 /// never the learner's fault.
@@ -23,7 +24,8 @@ pub(super) fn grade(
     progress: &dyn Fn(RunCount),
 ) -> anyhow::Result<Grade> {
     let rustc = find_compiler()?;
-    let scratch = tempfile::tempdir().context("can't create a temporary folder")?;
+    let scratch =
+        TemporaryFolder::new_in(&env::temp_dir()).context("can't create a temporary folder")?;
     let library = exercise.kind.answer_file();
     fs::create_dir(scratch.path().join("src"))?;
     fs::write(scratch.path().join(library), source)?;
@@ -53,8 +55,12 @@ pub(super) fn grade(
     for (done, (arguments, reason)) in stages.into_iter().enumerate() {
         progress(RunCount { done, total });
         let mut command = Limits::COMPILER.command(&rustc);
+        // Only the second stage runs the linker, which may need other variables.
+        if done == 0 {
+            hide_variables(&mut command);
+        }
         command
-            .current_dir(&scratch)
+            .current_dir(scratch.path())
             .args(["--edition=2024", "--color=never", "-Awarnings"])
             .args(arguments);
         match Limits::COMPILER.run(&mut command)? {
@@ -71,14 +77,32 @@ pub(super) fn grade(
         total,
     });
     let mut command = limits.command(scratch.path().join(&tests));
+    hide_variables(&mut command);
     command
-        .current_dir(&scratch)
+        .current_dir(scratch.path())
         .env_remove("RUST_TEST_NOCAPTURE")
         .args(["--test-threads=1", "--color=never"]);
     Ok(match limits.run(&mut command)? {
         Ending::Succeeded(output) | Ending::Failed(output) => build::grade_output(&output),
         Ending::OverLimit(grade) => grade,
     })
+}
+
+/// Keeps a teacher's passwords and tokens from a learner's code, which could also read them with
+/// `env!` while it is compiled.
+fn hide_variables(command: &mut Command) {
+    const INHERITED: [&str; 6] = [
+        "PATH",
+        "HOME",
+        "LD_LIBRARY_PATH",
+        "CARGO_HOME",
+        "RUSTUP_HOME",
+        "RUSTUP_TOOLCHAIN",
+    ];
+    if cfg!(unix) {
+        let inherited = INHERITED.map(|name| Some((name, env::var_os(name)?)));
+        command.env_clear().envs(inherited.into_iter().flatten());
+    }
 }
 
 fn find_compiler() -> anyhow::Result<OsString> {

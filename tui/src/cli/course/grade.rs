@@ -5,11 +5,11 @@ use std::env;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use clap::{Args, ValueEnum};
 use seedbed_scenarios::course::{Grade, Kind, Status};
 use seedbed_scenarios::visible;
-use seedbed_text::csv::{is_formula, push_field};
+use seedbed_text::csv::{needs_apostrophe, push_field};
 use serde::{Deserialize, Serialize};
 
 use super::assign::{Keys, Version};
@@ -24,6 +24,9 @@ use crate::cli::{progress, workers};
 
 /// The points for an exercise that is passed.
 const FULL_SCORE: usize = 100;
+
+/// The reason in the rows of an assigned learner who has no folder.
+const ABSENT: &str = "None of the graded folders has this learner's name.";
 
 #[derive(Args, Debug)]
 #[group(id = "grading")]
@@ -84,6 +87,20 @@ struct Row {
     score: usize,
 }
 
+impl Row {
+    fn new(exercise: &Exercise, grade: Grade, score: usize) -> Self {
+        Self {
+            exercise: exercise.number,
+            name: exercise.slug,
+            kind: exercise.kind,
+            status: grade.status,
+            steps: grade.steps,
+            reason: grade.reason,
+            score,
+        }
+    }
+}
+
 /// A grade with its points, as the child process reports it.
 #[derive(Serialize, Deserialize)]
 struct Scored {
@@ -138,6 +155,16 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
         Some(it) => catalog.select(&Vec::from_iter(it.exercises.iter().map(usize::to_string)))?,
         None => catalog.select(&options.exercises)?,
     };
+    let is_sealed = |folder: &&Folder<'_>| exercises.iter().any(|one| folder.is_sealed(one));
+    // The other formats give this reason in each row, but a total of 0 would look like a grade.
+    if let (None, GradeFormat::Totals) = (&assignment, options.format)
+        && let Some(folder) = folders.iter().find(is_sealed)
+    {
+        bail!(
+            "{} is part of an assignment; name the folder that `assign` wrote with --assignment",
+            folder.root().display()
+        );
+    }
     let count = folders.len() * exercises.len();
     let bar = progress::bar(count as u64, 0);
     let rows = workers::all(count, workers::count(options.jobs), |index| {
@@ -158,18 +185,15 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
             None => grade_isolated(&folders[learner], exercise, version, options.limits)?,
         };
         bar.inc(1);
-        Ok(Row {
-            exercise: exercise.number,
-            name: exercise.slug,
-            kind: exercise.kind,
-            status: grade.status,
-            steps: grade.steps,
-            reason: grade.reason,
-            score,
-        })
+        Ok(Row::new(exercise, grade, score))
     });
     bar.finish_and_clear();
-    let rows = rows?.into_iter().collect::<anyhow::Result<Vec<_>>>()?;
+    let mut rows = rows?.into_iter().collect::<anyhow::Result<Vec<_>>>()?;
+    for name in assignment.iter().flat_map(|keys| keys.absent(&class)) {
+        let missing = |exercise| Row::new(exercise, Grade::new(Status::Missing, ABSENT), 0);
+        rows.extend(exercises.iter().copied().map(missing));
+        paths.push(name.into());
+    }
     let learners: Vec<_> = paths
         .iter()
         .zip(rows.chunks(exercises.len()))
@@ -341,7 +365,7 @@ fn totals(learners: &[Learner<'_>]) -> String {
 fn csv_field(text: &str) -> String {
     let (text, mut field) = (visible::line(text), String::new());
     if !text.is_empty() {
-        push_field(&text, is_formula(&text), &mut field);
+        push_field(&text, needs_apostrophe(&text), &mut field);
     }
     field
 }

@@ -115,13 +115,11 @@ pub(super) fn create(
         }
         let parent = path.parent().expect("the file is in the exercise's folder");
         fs::create_dir_all(parent).with_context(|| format!("can't create {}", parent.display()))?;
-        OutputFile::new(&path, false)?.write(|out| out.write_all(contents.as_bytes()))?;
-        #[cfg(unix)]
+        let mut file = OutputFile::new(&path, false)?;
         if contents.starts_with("#!/") {
-            use std::os::unix::fs::PermissionsExt;
-            let mode = fs::metadata(&path)?.permissions().mode();
-            fs::set_permissions(&path, fs::Permissions::from_mode(mode | 0o100))?;
+            file = file.executable();
         }
+        file.write(|out| out.write_all(contents.as_bytes()))?;
         text += &format!("Created  {}\n", path.display());
     }
     Ok(text)
@@ -150,7 +148,7 @@ pub(super) fn hint(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Result<(
     }
     let shown = Progress::update(folder, exercise, |it| {
         it.hints = it.hints.saturating_add(1).min(total);
-    })?
+    })
     .hints;
     for (index, hint) in hints[..shown].iter().enumerate() {
         print(&format!("Hint {} of {total}\n{hint}\n\n", index + 1))?;
@@ -168,7 +166,7 @@ pub(super) fn hint(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Result<(
 pub(super) fn solution(folder: &Folder<'_>, exercise: &Exercise) -> anyhow::Result<()> {
     refuse_assessed(folder.is_assessed(exercise), exercise, "solution")?;
     if folder.exists() {
-        Progress::update(folder, exercise, |it| it.saw_solution = true)?;
+        Progress::update(folder, exercise, |it| it.saw_solution = true);
     }
     let kept = folder.read_answer(exercise).ok();
     match exercise.grader.solve(kept.as_ref().map(AnswerFile::answer)) {

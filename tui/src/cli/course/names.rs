@@ -6,7 +6,11 @@
 use std::path::Path;
 
 use anyhow::ensure;
-use seedbed_workbench::near::quoted;
+use seedbed_text::csv::Field;
+use seedbed_text::diagnostic::{Diagnostic, Problem};
+use seedbed_text::near::quoted;
+use seedbed_text::records::Records;
+use seedbed_text::table::{Layout, Options};
 use unicode_normalization::UnicodeNormalization;
 
 use super::folder::read_text;
@@ -14,16 +18,33 @@ use super::folder::read_text;
 /// The longest name of a folder on common file systems.
 const NAME_BYTES_MAX: usize = 255;
 
-/// Returns the names from the arguments and from a file with one name on each line.
+/// The headings of a column of whole names, of given names and of family names.
+const HEADINGS: [&[&str]; 3] = [
+    &[
+        "full name",
+        "name",
+        "names",
+        "learner",
+        "learners",
+        "student",
+        "students",
+        "student name",
+    ],
+    &["first name", "firstname", "first_name", "given name"],
+    &[
+        "last name",
+        "lastname",
+        "last_name",
+        "family name",
+        "surname",
+    ],
+];
+
+/// Returns the names from the arguments and from a class list.
 pub(super) fn read(arguments: &[String], file: Option<&Path>) -> anyhow::Result<Vec<String>> {
     let mut names = arguments.to_vec();
-    let text = file.map(read_text).transpose()?.unwrap_or_default();
-    for line in text.split(['\r', '\n']).map(str::trim) {
-        // A spreadsheet puts quotes around a name that contains a comma or a quote.
-        let inside = line
-            .strip_prefix('"')
-            .and_then(|rest| rest.strip_suffix('"'));
-        names.push(inside.map_or(line.to_owned(), |name| name.replace("\"\"", "\"")));
+    if let Some(path) = file {
+        names.extend(read_list(&path.display().to_string(), &read_text(path)?)?);
     }
     // A list that reaches the arguments through a shell keeps its byte order mark and its CRs.
     for name in &mut names {
@@ -32,6 +53,84 @@ pub(super) fn read(arguments: &[String], file: Option<&Path>) -> anyhow::Result<
     names.retain(|name| !name.is_empty());
     ensure!(!names.is_empty(), "there are no names; expected a learner");
     Ok(names)
+}
+
+/// Reads a table with a column of names, or a list with one name on each line.
+fn read_list(file: &str, text: &str) -> Result<Vec<String>, Box<Diagnostic>> {
+    if text.trim().is_empty() {
+        return Ok(Vec::new());
+    }
+    let open = || {
+        let mut whole = text.as_bytes().to_vec();
+        let mut records = Records::new(file, move || Ok(std::mem::take(&mut whole)));
+        records.accept_cr_line_ends().map(|()| records)
+    };
+    let (mut records, headings) = (open()?, HEADINGS.concat());
+    let mut options = Options {
+        headings: &headings,
+        ..Options::default()
+    };
+    let mut layout = Layout::find(&mut records, options)?;
+    let columns = name_columns(&layout.header(&mut records)?);
+    if columns.is_empty() {
+        // A list has no header, so only a `sep=` line is skipped.
+        records = open()?;
+        options.lacks_header = true;
+        layout = Layout::find(&mut records, options)?;
+        for _ in 0..layout.skipped {
+            records.advance(layout.dialect.framing())?;
+        }
+    }
+    let mut names = Vec::new();
+    while records.advance(layout.dialect.framing())? {
+        let name = if columns.is_empty() {
+            only_name(layout, records.text())
+        } else {
+            name_in(&columns, layout, records.text())
+        };
+        names.push(name.map_err(|problem| records.locate(problem))?);
+    }
+    Ok(names)
+}
+
+/// Returns the positions of the columns that make up a name, if the headings show them.
+fn name_columns(header: &[Field<'_>]) -> Vec<usize> {
+    let position =
+        |heading: &&str| (header.iter()).position(|field| field.text.eq_ignore_ascii_case(heading));
+    match HEADINGS.map(|headings| headings.iter().find_map(position)) {
+        [_, Some(given), Some(family)] | [Some(given), None, Some(family)] => vec![given, family],
+        any => Vec::from_iter(any.into_iter().flatten().take(1)),
+    }
+}
+
+fn name_in(columns: &[usize], layout: Layout, row: &str) -> Result<String, Problem> {
+    let Some(fields) = layout.row(row)? else {
+        return Ok(String::new());
+    };
+    let name = Vec::from_iter(columns.iter().map(|&column| &*fields[column].text)).join(" ");
+    if name.trim().is_empty() && fields.len() > 1 {
+        let span = fields[columns[0]].span.clone();
+        return Err(Problem::new(span, "this row has no name").expected("a learner's name"));
+    }
+    Ok(name)
+}
+
+/// Returns the name on a line of a list, which may be written as `Family, Given`.
+fn only_name(layout: Layout, line: &str) -> Result<String, Problem> {
+    let mut fields = layout.fields(line)?;
+    fields.retain(|field| !field.text.is_empty());
+    let is_data = |character: char| character.is_ascii_digit() || "@\";\t".contains(character);
+    match &fields[..] {
+        [] => Ok(String::new()),
+        [name] => Ok(name.text.to_string()),
+        [family, given] if line.contains(", ") && !line.contains(is_data) => {
+            Ok(format!("{}, {}", family.text, given.text))
+        }
+        [_, second, ..] => Err(
+            Problem::new(second.span.clone(), "this list has several columns")
+                .expected("one name on each line, or a header with a column `name`"),
+        ),
+    }
 }
 
 /// Checks that each name can have its own folder, beside a file called `reserved`.

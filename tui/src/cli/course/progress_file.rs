@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::exercise::Exercise;
 use super::folder::{Folder, read_text};
-use crate::cli::output::OutputFile;
+use crate::cli::output::{self, OutputFile};
 
 const SCHEMA: u32 = 1;
 
@@ -60,21 +60,27 @@ impl Progress {
     }
 
     /// Changes one record and returns it. The file is reloaded first, because another command may
-    /// have run during a long check.
+    /// have run during a long check. A failure is only a warning, so that it hides no result.
     pub(super) fn update(
         folder: &Folder<'_>,
         exercise: &Exercise,
-        change: impl FnOnce(&mut Record),
-    ) -> anyhow::Result<Record> {
-        let mut progress = Self::load(folder)?;
-        change(
-            progress
-                .exercises
-                .entry(exercise.slug.to_owned())
-                .or_default(),
-        );
-        let json = serde_json::to_string_pretty(&progress)?;
-        OutputFile::new(&folder.progress_path(), true)?.write(|out| writeln!(out, "{json}"))?;
-        Ok(progress.of(exercise))
+        change: impl Fn(&mut Record),
+    ) -> Record {
+        let path = folder.progress_path();
+        let saved = output::locked(&path, || {
+            let mut progress = Self::load(folder)?;
+            let slug = exercise.slug.to_owned();
+            change(progress.exercises.entry(slug).or_default());
+            let json = serde_json::to_string_pretty(&progress)?;
+            OutputFile::new(&path, true)?.write(|out| writeln!(out, "{json}"))?;
+            Ok(progress.of(exercise))
+        });
+        saved.unwrap_or_else(|error| {
+            output::tell(&format!("warning: your progress was not saved: {error:#}"));
+            let stored = Self::load(folder).map(|progress| progress.of(exercise));
+            let mut record = stored.unwrap_or_default();
+            change(&mut record);
+            record
+        })
     }
 }

@@ -9,6 +9,7 @@ mod plain;
 mod preferences_file;
 mod progress_file;
 pub(super) mod recorded;
+pub(super) mod rescue;
 mod terminal;
 
 pub use desktop::Desktop;

@@ -10,7 +10,7 @@ use seedbed_scenarios::encoding;
 use seedbed_scenarios::file::Diagnostic;
 use toml_edit::{Document, DocumentMut, InlineTable, Item, Key, Value};
 
-use crate::cli::output::OutputFile;
+use crate::cli::output::{self, OutputFile};
 use seedbed_lab::panels::{CATALOG, PanelId};
 use seedbed_lab::preferences::{HEIGHTS, Preferences, WIDTHS};
 use seedbed_lab::text;
@@ -63,23 +63,23 @@ impl PreferencesFile {
         let Some(path) = self.path.as_ref().filter(|_| before != *preferences) else {
             return Ok(());
         };
-        let (mut document, _) = load(path)?;
-        for ((name, old), (_, new)) in fields(&before).into_iter().zip(fields(preferences)) {
-            if old.as_ref().map(Value::to_string) == new.as_ref().map(Value::to_string) {
-                continue;
+        output::locked(path, || {
+            let (mut document, _) = load(path)?;
+            for ((name, old), (_, new)) in fields(&before).into_iter().zip(fields(preferences)) {
+                if old.as_ref().map(Value::to_string) == new.as_ref().map(Value::to_string) {
+                    continue;
+                }
+                let Some(mut new) = new else {
+                    document.remove(name);
+                    continue;
+                };
+                if let Some(old) = document.get(name).and_then(Item::as_value) {
+                    new.decor_mut().clone_from(old.decor());
+                }
+                document[name] = Item::Value(new);
             }
-            let Some(mut new) = new else {
-                document.remove(name);
-                continue;
-            };
-            if let Some(old) = document.get(name).and_then(Item::as_value) {
-                new.decor_mut().clone_from(old.decor());
-            }
-            document[name] = Item::Value(new);
-        }
-        let folder = path.parent().expect("the file is in a folder");
-        fs::create_dir_all(folder).with_context(|| format!("can't create {}", folder.display()))?;
-        OutputFile::new(path, true)?.write(|out| write!(out, "{document}"))
+            OutputFile::new(path, true)?.write(|out| write!(out, "{document}"))
+        })
     }
 }
 

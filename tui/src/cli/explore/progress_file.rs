@@ -2,14 +2,14 @@
 //!
 //! Progress is a convenience, so no problem with the file stops the lab.
 
-use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use anyhow::ensure;
 use seedbed_scenarios::encoding;
 use serde::{Deserialize, Serialize};
 
-use crate::cli::output::OutputFile;
+use crate::cli::output::{self, OutputFile};
 
 const VERSION: u32 = 1;
 
@@ -35,14 +35,10 @@ impl ProgressFile {
             path,
             stored_count: 0,
         };
-        let done = file.load().unwrap_or_default().done;
+        let done = file.path.as_deref().and_then(|path| load(path).ok());
+        let done = done.unwrap_or_default().done;
         file.stored_count = done.len();
         (file, done)
-    }
-
-    fn load(&self) -> Option<Contents> {
-        let bytes = fs::read(self.path.as_ref()?).ok()?;
-        serde_json::from_str(&encoding::decode("", &bytes).ok()?).ok()
     }
 
     /// Adds the newly finished lessons, and keeps those of another lab. A failed write is not retried.
@@ -51,19 +47,29 @@ impl ProgressFile {
         let Some(path) = self.path.as_ref().filter(|_| is_new) else {
             return Ok(());
         };
-        let mut contents = self.load().unwrap_or_default();
-        ensure!(
-            contents.version <= VERSION,
-            "{} is from a later version",
-            path.display()
-        );
-        contents.version = VERSION;
-        contents.done.retain(|name| !done.contains(name));
-        contents.done.extend_from_slice(done);
-        fs::create_dir_all(path.parent().expect("the file is in a folder"))?;
-        let json = serde_json::to_string(&contents)?;
-        OutputFile::new(path, true)?.write(|out| writeln!(out, "{json}"))
+        output::locked(path, || {
+            let mut contents = load(path)?;
+            ensure!(
+                contents.version <= VERSION,
+                "{} is from a later version",
+                path.display()
+            );
+            contents.version = VERSION;
+            contents.done.retain(|name| !done.contains(name));
+            contents.done.extend_from_slice(done);
+            let json = serde_json::to_string(&contents)?;
+            OutputFile::new(path, true)?.write(|out| writeln!(out, "{json}"))
+        })
     }
+}
+
+fn load(path: &Path) -> io::Result<Contents> {
+    let bytes = match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        bytes => bytes?,
+    };
+    let text = encoding::decode("", &bytes).unwrap_or_default();
+    Ok(serde_json::from_str(&text).unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -19,7 +19,9 @@ use ratatui::layout::Position;
 
 use super::preferences_file::{self, PreferencesFile};
 use super::progress_file::ProgressFile;
+use super::rescue;
 use crate::cli::output::tell;
+use crate::cli::signals;
 use crate::crash;
 use seedbed_lab::actions::Key;
 use seedbed_lab::draw::draw_with_progress;
@@ -50,6 +52,7 @@ impl Screen {
         // Force colour output, because the theme already respects `NO_COLOR` and the user may
         // choose a different theme.
         crossterm::style::force_color_output(true);
+        signals::watch();
         crash::terminal_is_taken();
         enable_raw_mode().context("can't take over the terminal")?;
         execute!(io::stdout(), EnterAlternateScreen).context("can't take over the terminal")?;
@@ -74,23 +77,26 @@ pub(super) fn run(mut host: Host, mut file: PreferencesFile) -> anyhow::Result<(
     if let Some(latest) = host.finished_lessons.last() {
         host.model.catalog.select(latest);
     }
-    let result = loop {
-        let result = event_loop(&mut Screen::open()?, &mut host, &mut file, &mut progress);
+    if rescue::earlier().is_some() {
+        let text = "A closed terminal left unsaved branches. Quit to see how to return to them.";
+        host.model.notify(Tint::Doubtful, text.to_owned());
+    }
+    let mut show = || loop {
+        event_loop(&mut Screen::open()?, &mut host, &mut file, &mut progress)?;
         match host.chosen_command.take() {
-            Some(name) if result.is_ok() => super::commands::run(&name)?,
-            _ => break result,
+            Some(name) => super::commands::run(&name)?,
+            None => return Ok(()),
         }
     };
+    let result = show();
     if let Err(error) = file.store(&host.model.preferences) {
         tell(&format!("warning: preferences were not saved: {error:#}"));
     }
     // Ctrl-C or a terminal failure exits without asking for confirmation, so save any unsaved
     // branches here.
-    if let Some(lab) = &host.model.lab {
-        for line in crash::rescue(lab)? {
-            tell(&line);
-        }
-    }
+    rescue::tell_earlier();
+    rescue::watch(host.model.lab.as_ref());
+    drop(rescue::branches(false));
     result
 }
 
@@ -115,6 +121,7 @@ fn event_loop(
             return Ok(());
         }
         crash::watch_lab(host.model.lab.as_ref());
+        rescue::watch(host.model.lab.as_ref());
         if let Err(error) = progress.store(&host.finished_lessons) {
             let text = format!("× Your progress was not saved: {error:#}");
             host.model.notify(Tint::Doubtful, text);

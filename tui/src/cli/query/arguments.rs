@@ -63,6 +63,9 @@ pub(super) struct Arguments {
     /// Load each --file of SQL as a dump or script of this system [default: detected]
     #[arg(long, value_enum, ignore_case = true, value_name = "SYSTEM", help_heading = DATA)]
     dialect: Option<System>,
+    /// Load a dump even if some of its rows or values are lost or may differ
+    #[arg(long, help_heading = DATA)]
+    pub(super) allow_loss: bool,
     /// The seed of the samples
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = parse_seed, help_heading = DATA)]
     pub(super) seed: u64,
@@ -75,7 +78,7 @@ pub(super) struct Arguments {
     /// The loaded tables have no header. Their values fill a table's columns in order
     #[arg(long, help_heading = DATA)]
     no_header: bool,
-    /// The encoding of files for --load and --file that are not valid UTF-8
+    /// The encoding of files for --load and --file that have no byte-order mark
     #[arg(long, value_enum, ignore_case = true, default_value_t, help_heading = DATA)]
     pub(super) encoding: Encoding,
     /// The layout of new tables; --compare takes a list [default: heap]
@@ -97,7 +100,8 @@ pub(super) struct Arguments {
     /// Write the result of --format parquet or avro to this file
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(super) out: Option<PathBuf>,
-    /// In CSV, do not put an apostrophe before text that a spreadsheet would run as a formula
+    /// In CSV, neither add nor remove the apostrophe before text that a spreadsheet would run
+    /// as a formula
     #[arg(long, help_heading = OUTPUT)]
     raw: bool,
     /// Show each statement's plan and what every step cost, from a cold cache
@@ -258,8 +262,9 @@ impl Arguments {
         if !self.compare && (self.layout.len() > 1 || self.engine.len() > 1) {
             bail!("several layouts or engines need --compare");
         }
-        if self.raw && self.format != OutputFormat::Csv {
-            bail!("--raw needs --format csv");
+        let loads = (self.setup.iter()).any(|request| matches!(request, Request::Load(_)));
+        if self.raw && self.format != OutputFormat::Csv && !loads {
+            bail!("--raw needs --format csv or --load");
         }
         if self.dir.is_some() && self.engine.iter().any(|it| is_volatile(*it)) {
             bail!(
@@ -338,6 +343,7 @@ impl Arguments {
             Dates::Ymd => DateOrder::YearMonthDay,
         });
         options.lacks_header = self.no_header;
+        options.is_raw = self.raw;
         options
     }
 

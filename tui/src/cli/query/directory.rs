@@ -7,16 +7,13 @@ use std::path::Path;
 use anyhow::{Context, bail};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{FileDisk, ReadOnlyDisk};
-use seedbed_text::visible;
 use seedbed_workbench::query::{Database, Options};
 use seedbed_workbench::{Disk, directory};
 
 use super::advised;
 use crate::cli::console::Console;
-use crate::cli::input;
-use crate::cli::output::OutputFile;
 
-/// The file that lists the dumps whose loads have begun and not ended.
+/// The file with which version 0.1 marked a directory that has only part of a dump.
 const UNFINISHED: &str = "UNFINISHED";
 
 /// What a command does with a directory.
@@ -61,13 +58,6 @@ pub(super) fn with_database<T>(
         opened = Database::open(&mut *disk, options);
     }
     let mut database = opened.map_err(advised).with_context(place)?;
-    for name in unfinished_loads(path) {
-        console.note(&format!(
-            "warning: the load of {name} was interrupted, so its tables may lack rows and constraints. \
-             Drop them and load it again, or remove {} to accept them",
-            path.join(UNFINISHED).display()
-        ));
-    }
     let result = work(&mut database);
     let catalog = database.catalog();
     if was_empty && catalog.tables().next().is_none() && catalog.views().next().is_none() {
@@ -84,49 +74,6 @@ pub(super) fn with_database<T>(
         ));
     }
     result
-}
-
-/// Runs `load`. The directory names the dump as unfinished until that ends, and afterwards if it has
-/// failed half way.
-pub(super) fn loading<T>(
-    path: &Path,
-    name: &str,
-    database: &mut Database<'_>,
-    load: impl FnOnce(&mut Database<'_>) -> anyhow::Result<T>,
-) -> anyhow::Result<T> {
-    let (name, before) = (visible::line(name).into_owned(), unfinished_loads(path));
-    let mut others = before.clone();
-    others.retain(|other| *other != name);
-    set_unfinished_loads(path, &[&others[..], &[name]].concat())?;
-    let size = |database: &Database<'_>| {
-        Vec::from_iter(
-            database
-                .catalog()
-                .tables()
-                .map(|table| database.row_count(table)),
-        )
-    };
-    let size_before = size(database);
-    let result = load(database);
-    if result.is_ok() {
-        set_unfinished_loads(path, &others)?;
-    } else if size(database) == size_before {
-        set_unfinished_loads(path, &before)?;
-    }
-    result
-}
-
-fn unfinished_loads(path: &Path) -> Vec<String> {
-    let bytes = input::read_file(&path.join(UNFINISHED), 1 << 20, "names").unwrap_or_default();
-    Vec::from_iter(String::from_utf8_lossy(&bytes).lines().map(str::to_owned))
-}
-
-fn set_unfinished_loads(path: &Path, names: &[String]) -> anyhow::Result<()> {
-    let file = path.join(UNFINISHED);
-    if names.is_empty() {
-        return Ok(fs::remove_file(file)?);
-    }
-    OutputFile::new(&file, true)?.write(|out| writeln!(out, "{}", names.join("\n")))
 }
 
 /// Returns a disk with the directory's tables, which keeps all changes in memory.
@@ -149,6 +96,13 @@ fn check(path: &Path, access: Access) -> anyhow::Result<()> {
     }
     names.retain(|name| name != FileDisk::LOCK_NAME);
     names.order();
+    if names.iter().any(|name| name == UNFINISHED) {
+        bail!(
+            "the load of a dump was interrupted, so the tables may lack rows and constraints; load it \
+             into a new directory, or remove {} to accept them",
+            path.join(UNFINISHED).display()
+        );
+    }
     if directory::has_tables(&names).map_err(advised)? {
         directory::claim(&mut ReadOnlyDisk::open(path)?).map_err(advised)?;
     } else if access == Access::Read {

@@ -1,12 +1,13 @@
 //! Reads and checks the files and statements of a command, before any database is opened.
 
 use std::fs::File;
-use std::io::{self, IsTerminal, Seek, SeekFrom};
+use std::io::{self, IsTerminal, Seek, SeekFrom, Write};
 use std::path::Path;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, anyhow, bail};
 use indicatif::ProgressBar;
 use seedbed_text::diagnostic::Diagnostic;
+use seedbed_text::encoding::Decoder;
 use seedbed_workbench::Script;
 use seedbed_workbench::load::{Dump, Survey, table_name};
 use seedbed_workbench::near::alternatives;
@@ -14,7 +15,6 @@ use seedbed_workbench::query::Language;
 use seedbed_workbench::sample::Sample;
 
 use super::arguments::{Arguments, Encoding, Request, SampleRequest, split_name};
-use super::encoding::{declares_latin_1, from_declared_xml, from_windows_1252, is_utf16_or_binary};
 use crate::cli::console::Console;
 use crate::cli::input::{self, STDIN};
 
@@ -153,13 +153,22 @@ fn open(path: &Path, arguments: &Arguments, console: &Console) -> anyhow::Result
             input::open(&console.resolve(path))?.1,
         )
     };
-    let declared = from_declared_xml(&file, &name)?;
-    let copy = match arguments.encoding {
-        _ if declared.is_some() => declared,
-        Encoding::Utf8 if !declares_latin_1(&file) => None,
-        _ => from_windows_1252(&file).with_context(|| format!("can't convert {name}"))?,
-    };
-    Ok((name, copy.unwrap_or(file)))
+    if arguments.encoding == Encoding::Utf8 {
+        return Ok((name, file));
+    }
+    let mut decoder = Decoder::with_encoding(&name, encoding_rs::WINDOWS_1252);
+    let mut copy = tempfile::tempfile().context("can't create a temporary file")?;
+    let mut offset = 0;
+    loop {
+        let chunk = read_at(&file, offset, &ProgressBar::hidden());
+        let chunk = chunk.map_err(|why| anyhow!("can't read {name}: {why}"))?;
+        if chunk.is_empty() {
+            copy.write_all(decoder.finish(&[])?.as_bytes())?;
+            return Ok((name, copy));
+        }
+        copy.write_all(decoder.feed(&chunk)?.as_bytes())?;
+        offset += chunk.len() as u64;
+    }
 }
 
 fn extension(path: &Path) -> Option<String> {
@@ -203,12 +212,10 @@ fn read_script(path: &Path, arguments: &Arguments, console: &Console) -> anyhow:
     file.rewind()?;
     let kind = format!("statements; {DIALECT_HELP}");
     let bytes = input::read_all(file, &name, SCRIPT_BYTES_MAX, &kind)?;
-    Script::decode(language, &name, &bytes).map(Setup::Script).map_err(|mut error| {
-        if !is_utf16_or_binary(&bytes) && std::str::from_utf8(&bytes).is_err() {
-            let help = "if the file is in Windows-1252 or Latin-1, add `--encoding windows-1252`; \
-                        otherwise save it as UTF-8";
-            error.help = Some(help.to_owned());
-        } else if language == Some(Language::Sql) {
+    let text = seedbed_workbench::load::decoder(&name).finish(&bytes)?;
+    let script = Script::parse_as(language, &name, &text);
+    script.map(Setup::Script).map_err(|mut error| {
+        if language == Some(Language::Sql) {
             suggest_dialect(&mut error);
         }
         error.into()

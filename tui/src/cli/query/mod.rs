@@ -6,14 +6,13 @@
 //! ```
 //!
 //! The work is done by `seedbed-workbench`. This module supplies files, a directory and a terminal.
-//! Standard output carries only results, and everything else goes to standard error. Each statement
-//! and each load is atomic, so the command needs no handler for Ctrl-C: opening a directory undoes
+//! Standard output carries only results, and everything else goes to standard error. Each statement,
+//! block and load is atomic, so the command needs no handler for Ctrl-C: opening a directory undoes
 //! whatever was interrupted.
 
 mod arguments;
 mod compare;
 mod directory;
-mod encoding;
 mod export;
 mod inputs;
 mod run;

@@ -6,6 +6,7 @@ use anyhow::{Context, bail};
 use seedbed_sim::Seed;
 use seedbed_workbench::Script;
 use seedbed_workbench::load::{LoadError, load_rdf_xml, load_turtle};
+use seedbed_workbench::query::sql::dump::Losses;
 use seedbed_workbench::query::{Database, Language, Report, Statement};
 use seedbed_workbench::render::{self, Format, ResultWriter, counted};
 
@@ -13,6 +14,7 @@ use super::advised;
 use super::arguments::{Arguments, SampleRequest};
 use super::inputs::{DumpFile, Load, Setup, read_at};
 use crate::cli::console::Console;
+use crate::cli::output::unless_closed;
 
 /// How much a part of the command prints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,20 +42,7 @@ impl Runner<'_> {
             match part {
                 Setup::Load(load) => self.load(database, load)?,
                 Setup::Sample(sample) => self.sample(database, *sample)?,
-                // A comparison changes only a copy of the directory.
-                Setup::Dump(dump) => match self
-                    .arguments
-                    .dir
-                    .as_ref()
-                    .filter(|_| !self.arguments.compare)
-                {
-                    Some(path) => {
-                        super::directory::loading(path, &dump.name, database, |it| {
-                            self.dump(it, dump)
-                        })?;
-                    }
-                    None => self.dump(database, dump)?,
-                },
+                Setup::Dump(dump) => self.dump(database, dump)?,
                 Setup::Script(script) => {
                     for statement in self.meaningful(script) {
                         self.statement(database, script, statement)?;
@@ -75,7 +64,7 @@ impl Runner<'_> {
             for statement in self.meaningful(script) {
                 let prints = statement.is_query() || self.detail == Detail::Plans;
                 if prints && has_printed && self.arguments.format() == Format::Text {
-                    self.console.print("\n")?;
+                    self.print("\n")?;
                 }
                 has_printed |= prints;
                 let report = self.statement(database, script, statement)?;
@@ -103,6 +92,11 @@ impl Runner<'_> {
 
     fn prints_results(self) -> bool {
         matches!(self.detail, Detail::Results | Detail::Plans)
+    }
+
+    /// Prints text. The later statements must run, even if nobody reads their results.
+    fn print(self, text: &str) -> std::io::Result<()> {
+        unless_closed(self.console.print(text))
     }
 
     fn note(self, message: &str) {
@@ -161,7 +155,12 @@ impl Runner<'_> {
             .console
             .progress(&format!("loading {name}"), file.metadata()?.len());
         let source = |offset| read_at(file, offset, &bar);
-        let restored = dump.load(database, &source, &mut |database, text| {
+        let losses = if self.arguments.allow_loss {
+            Losses::Accept
+        } else {
+            Losses::Refuse
+        };
+        let restored = dump.load(database, &source, losses, &mut |database, text| {
             let script =
                 Script::parse_as(Some(Language::Sql), &format!("a query of {name}"), text)?;
             self.statement(database, &script, &script.statements()[0])
@@ -234,7 +233,7 @@ impl Runner<'_> {
             let detail = self.detail.min(Detail::Results);
             Self { detail, ..self }.write(|writer| Ok(script.run(&rounds, database, writer)?))?;
             if self.prints_results() && self.arguments.format() == Format::Text {
-                self.console.print("\n")?;
+                self.print("\n")?;
             }
         }
         self.write(|writer| {
@@ -271,9 +270,9 @@ impl Runner<'_> {
             (Ok(report), _) => writer.finish(report),
             (Err(_), _) => drop(writer),
         }
-        printed.context("can't write the result")?;
+        unless_closed(printed).context("can't write the result")?;
         if is_mid_line {
-            self.console.print("\n")?;
+            self.print("\n")?;
         }
         let report = result?;
         if let Some(warning) = &report.warning {
@@ -290,9 +289,9 @@ impl Runner<'_> {
             let plan = render::plan(&report, self.console.width);
             match format {
                 Format::Text if report.change.is_none() => {
-                    self.console.print(&format!("\n{plan}"))?;
+                    self.print(&format!("\n{plan}"))?;
                 }
-                Format::Text => self.console.print(&plan)?,
+                Format::Text => self.print(&plan)?,
                 Format::Json => {}
                 _ => self.console.tell(&plan),
             }

@@ -130,6 +130,9 @@ pub enum Command {
         /// The output format
         #[arg(long, value_enum, default_value_t)]
         format: RowsFormat,
+        /// In CSV, do not put an apostrophe before text that a spreadsheet would run as a formula
+        #[arg(long)]
+        raw: bool,
         /// Print at most this many rows
         #[arg(long, value_name = "N")]
         limit: Option<usize>,
@@ -146,6 +149,9 @@ pub enum Command {
         /// The format of the file [default: detected]
         #[arg(long, value_enum)]
         input_format: Option<InputFormat>,
+        /// Keep the apostrophe before a formula in CSV, and the quotes around a cell in TSV
+        #[arg(long)]
+        raw: bool,
         /// Print the number of durable rows whenever it increases
         #[arg(long)]
         acknowledge: bool,

@@ -4,9 +4,9 @@
 //! copy by creating a file in the store's directory, and `load` makes the copy between two batches:
 //!
 //! ```text
-//!   backup                                     load
-//!   BACKUP.new ──► BACKUP: target ───────────► checks after each batch; copies all current rows; BACKUP.done: row count
-//!   prints it ◄──────────────────────────────┘
+//!   backup                               load
+//!   BACKUP: the path of a draft ───────► checks after each batch, and copies all current rows
+//!   publishes the draft ◄─────────────── the number of rows, in a file beside the draft
 //! ```
 //!
 //! Other commands finish quickly, so `backup` waits until the store is free and then makes the copy
@@ -24,7 +24,8 @@ use seedbed_sim::FileDisk;
 use serde_json::json;
 
 use super::arguments::Told;
-use super::{output, say, take_empty};
+use super::copy::NewStore;
+use super::{output, say};
 
 const REQUEST: &str = "BACKUP";
 const LOOK: Duration = Duration::from_millis(20);
@@ -32,17 +33,18 @@ const LOOK: Duration = Duration::from_millis(20);
 /// Copies the store in `dir` to a new store in `into`.
 pub(super) fn backup(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()> {
     let place = || into.display().to_string();
-    take_empty(into).with_context(place)?;
-    let into = into.canonicalize().with_context(place)?;
-    let mut waits = false;
+    let copy = NewStore::at(into).with_context(place)?;
+    let (draft, mut waits) = (copy.path(), false);
     let rows = loop {
         match FileDisk::open(dir).map_err(StoreError::from) {
             Ok(mut disk) => {
-                withdraw(dir);
-                // The process that received the request may have been killed while copying.
-                empty(&into)?;
+                if waits {
+                    // The process that received the request may have been killed while copying.
+                    let _ = fs::remove_file(dir.join(REQUEST));
+                    fs::remove_dir_all(&draft).with_context(place)?;
+                }
                 let mut store = Store::open(&mut disk, &Opening::default())?;
-                let rows = store.copy_to(&mut FileDisk::open(&into)?)?;
+                let rows = store.copy_to(&mut FileDisk::open(&draft)?)?;
                 store.close()?;
                 break rows;
             }
@@ -52,13 +54,17 @@ pub(super) fn backup(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()> 
         if !waits {
             waits = true;
             output::tell("another process has the store open; waiting for it to make the copy");
-            ask(dir, &into)?;
+            let name = draft.to_str();
+            let name = name.context("the name of the new directory is not valid text")?;
+            send(&dir.join(REQUEST), name)?;
         }
-        if let Some(answer) = answer(dir)? {
-            break answer.map_err(|why| anyhow!(why))?;
+        match fs::read_to_string(answer_path(&draft)) {
+            Ok(answer) => break answer.parse().map_err(|_| anyhow!(answer))?,
+            Err(error) if error.kind() == ErrorKind::NotFound => sleep(LOOK),
+            Err(error) => return Err(error.into()),
         }
-        sleep(LOOK);
     };
+    copy.publish(dir).with_context(place)?;
     say(
         told,
         &format!("copied {rows} rows\n"),
@@ -66,66 +72,36 @@ pub(super) fn backup(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()> 
     )
 }
 
-fn ask(dir: &Path, into: &Path) -> anyhow::Result<()> {
-    let request = dir.join(REQUEST);
-    let making = request.with_extension("new");
-    let into = into
-        .to_str()
-        .context("the name of the new directory is not valid text")?;
-    fs::write(&making, into)?;
-    Ok(fs::rename(making, request)?)
+/// Returns the file with the number of copied rows, or with an error message. It is beside the
+/// draft, so that it cannot be taken for the answer to another request.
+fn answer_path(draft: &Path) -> PathBuf {
+    draft.with_extension("done")
 }
 
-/// Withdraws any pending backup request.
-fn withdraw(dir: &Path) {
-    for name in [REQUEST.to_owned(), format!("{REQUEST}.done")] {
-        // The file may not exist, which is fine.
-        let _ = fs::remove_file(dir.join(name));
-    }
-}
-
-/// Returns the response to a backup request, if there is one. The response is either the number of
-/// copied rows or an error message.
-fn answer(dir: &Path) -> anyhow::Result<Option<Result<u64, String>>> {
-    let path = dir.join(REQUEST).with_extension("done");
-    let text = match fs::read_to_string(&path) {
-        Ok(text) => text,
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error.into()),
-    };
-    fs::remove_file(path)?;
-    Ok(Some(text.parse().map_err(|_| text)))
-}
-
-fn empty(dir: &Path) -> anyhow::Result<()> {
-    for entry in fs::read_dir(dir)? {
-        fs::remove_file(entry?.path())?;
-    }
-    Ok(())
+/// Writes a message that its reader sees whole or not at all. It need not survive a power cut.
+fn send(path: &Path, message: &str) -> std::io::Result<()> {
+    let making = path.with_extension("new");
+    fs::write(&making, message)?;
+    fs::rename(making, path)
 }
 
 /// Copies an open store if another process has requested a backup.
 pub(super) fn serve(dir: &Path, store: &mut Store<'_>) -> Result<(), StoreError> {
     let request = dir.join(REQUEST);
-    let Ok(into) = fs::read_to_string(&request) else {
+    let Ok(draft) = fs::read_to_string(&request).map(PathBuf::from) else {
         return Ok(());
     };
-    // Ignore the request unless the target is an empty directory. The requester may have been
-    // killed long ago and the directory reused for another store, or an earlier copy may have been
-    // interrupted.
-    if !fs::read_dir(&into).is_ok_and(|mut entries| entries.next().is_none()) {
-        let _ = fs::remove_file(&request);
+    let _ = fs::remove_file(&request);
+    // The requester may have ended long ago, or an earlier copy may have been interrupted.
+    if !fs::read_dir(&draft).is_ok_and(|mut entries| entries.next().is_none()) {
         return Ok(());
     }
-    let copied = FileDisk::open(PathBuf::from(into))
+    let copied = FileDisk::open(&draft)
         .map_err(StoreError::from)
         .and_then(|mut disk| store.copy_to(&mut disk));
     // A failed copy must not abort this process's own work. The requester either receives the error
     // or eventually finds the store free.
     let answer = copied.map_or_else(|error| error.to_string(), |rows| rows.to_string());
-    let making = request.with_extension("new");
-    let _ = fs::remove_file(&request);
-    let _ = fs::write(&making, answer)
-        .and_then(|()| fs::rename(&making, request.with_extension("done")));
+    let _ = send(&answer_path(&draft), &answer);
     Ok(())
 }

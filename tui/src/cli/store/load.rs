@@ -9,6 +9,7 @@ use anyhow::Context;
 use indicatif::ProgressBar;
 use seedbed_scenarios::store::Store;
 use seedbed_scenarios::store::rows::{Form, Reader, Spelling, VALUE_BYTES_MAX};
+use seedbed_text::near::quoted;
 use serde_json::json;
 
 use super::arguments::{InputFormat, Told};
@@ -21,6 +22,7 @@ pub(super) struct RowsFile {
     file: File,
     form: Option<Form>,
     spelling: Spelling,
+    is_raw: bool,
     count: u64,
 }
 
@@ -30,6 +32,7 @@ impl RowsFile {
         path: &Path,
         format: Option<InputFormat>,
         spelling: Spelling,
+        is_raw: bool,
     ) -> anyhow::Result<Self> {
         let (name, file) = open(path)?;
         let mut rows = Self {
@@ -41,6 +44,7 @@ impl RowsFile {
             name,
             file,
             spelling,
+            is_raw,
             count: 0,
         };
         let mut reader = rows.reader()?;
@@ -48,6 +52,9 @@ impl RowsFile {
         for row in &mut reader {
             row?;
             count += 1;
+        }
+        for name in reader.other_columns() {
+            output::tell(&format!("the column {} is not loaded", quoted(name)));
         }
         let empty = reader.empty_rows();
         drop(reader);
@@ -67,7 +74,7 @@ impl RowsFile {
         let mut file = &self.file;
         file.seek(SeekFrom::Start(0))?;
         let source = move || read_chunk(file).map_err(|error| error.to_string());
-        Ok(Reader::new(&self.name, source, self.form, self.spelling))
+        Ok(Reader::new(&self.name, source, self.form, self.spelling).raw(self.is_raw))
     }
 }
 

@@ -6,6 +6,7 @@
 pub mod arguments;
 mod backup;
 mod bench;
+mod copy;
 mod crash;
 mod load;
 mod salvage;
@@ -52,6 +53,7 @@ pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit
     if let Command::Bench { options: asked } = command {
         return bench::bench(options, dir, asked);
     }
+    copy::refuse_unfinished(dir)?;
     match command {
         Command::Backup { into, told } => {
             check_directory(dir, &Opening::default()).with_context(|| dir.display().to_string())?;
@@ -123,6 +125,10 @@ fn check_directory(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
 /// Creates the directory if necessary, and checks that it is empty.
 fn take_empty(dir: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(dir)?;
+    check_empty(dir)
+}
+
+fn check_empty(dir: &Path) -> anyhow::Result<()> {
     if let Some(entry) = fs::read_dir(dir)?.next() {
         let name = entry?.file_name();
         bail!("this command needs an empty directory, but this one contains {name:?}");
@@ -168,8 +174,11 @@ impl Request<'_> {
                 self.range(range)?;
             }
             Command::Load {
-                file, input_format, ..
-            } => self.rows = Some(RowsFile::check(file, *input_format, self.spelling)?),
+                file,
+                input_format,
+                raw,
+                ..
+            } => self.rows = Some(RowsFile::check(file, *input_format, self.spelling, *raw)?),
             Command::Inspect { picture, .. } => {
                 self.picture = PictureFile::new(picture.svg.as_deref(), picture.force)?;
             }
@@ -265,6 +274,7 @@ impl Request<'_> {
             Command::Scan {
                 range,
                 format,
+                raw,
                 limit,
                 reverse,
             } => {
@@ -273,7 +283,13 @@ impl Request<'_> {
                     is_backward: *reverse,
                     ..self.range(range)?
                 };
-                scan(store, &range, *format, self.spelling)?;
+                let table = match format {
+                    RowsFormat::Json => None,
+                    RowsFormat::Csv if *raw => Some(Table::RawCsv),
+                    RowsFormat::Csv => Some(Table::Csv),
+                    RowsFormat::Tsv => Some(Table::Tsv),
+                };
+                scan(store, &range, table, self.spelling)?;
             }
             Command::Load {
                 acknowledge, told, ..
@@ -358,15 +374,10 @@ fn damaged(error: &StoreError, told: Told) -> anyhow::Result<Exit> {
 fn scan(
     store: &mut Store<'_>,
     range: &Range,
-    format: RowsFormat,
+    table: Option<Table>,
     spelling: Spelling,
 ) -> anyhow::Result<()> {
     let mut out = DataOutput::stdout();
-    let table = match format {
-        RowsFormat::Json => None,
-        RowsFormat::Csv => Some(Table::Csv),
-        RowsFormat::Tsv => Some(Table::Tsv),
-    };
     let mut lines = Vec::with_capacity(2 * PRINTED_BYTES);
     if let Some(table) = table {
         writeln!(lines, "{}", table.header())?;

@@ -1,6 +1,6 @@
 //! Salvages the readable rows of a damaged store into a new store.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
@@ -9,7 +9,8 @@ use seedbed_sim::{FileDisk, ReadOnlyDisk};
 use serde_json::{Value, json};
 
 use super::arguments::Told;
-use super::{output, say, take_empty};
+use super::copy::NewStore;
+use super::{output, say};
 
 /// The maximum number of losses to report when the user has not explicitly asked for a list of
 /// losses.
@@ -19,9 +20,11 @@ const REPORTED_LOSSES_MAX: usize = 10;
 pub(super) fn salvage(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()> {
     let mut disk = ReadOnlyDisk::open(dir).with_context(|| dir.display().to_string())?;
     let place = || into.display().to_string();
-    take_empty(into).with_context(place)?;
-    let mut new = FileDisk::open(into).with_context(place)?;
+    let copy = NewStore::at(into).with_context(place)?;
+    let mut new = FileDisk::open(copy.path()).with_context(place)?;
     let Salvaged { rows, losses } = Store::salvage(&mut disk, &mut new)?;
+    drop(new);
+    copy.publish(dir).with_context(place)?;
     let mut text = format!("kept {rows} rows\n");
     for loss in &losses {
         text += &format!("lost: {loss}\n");
@@ -47,20 +50,12 @@ pub(super) fn repair(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
         Err(error) => return Err(error.into()),
     };
     let dir = dir.canonicalize()?;
-    let (new, old) = (beside(&dir, "salvaged")?, beside(&dir, "damaged")?);
-    let salvaged = FileDisk::open(&new)
-        .map_err(StoreError::from)
-        .and_then(|mut into| Store::salvage(&mut disk, &mut into));
-    let Salvaged { rows, losses } = match salvaged {
-        Ok(salvaged) => salvaged,
-        Err(error) => {
-            // The partial copy is useless, and the original store is unchanged.
-            let _ = fs::remove_dir_all(&new);
-            return Err(error.into());
-        }
-    };
+    let (old, copy) = (damaged_path(&dir)?, NewStore::in_place_of(&dir)?);
+    let Salvaged { rows, losses } = Store::salvage(&mut disk, &mut FileDisk::open(copy.path())?)?;
     drop(disk);
-    exchange(&dir, &new, &old)?;
+    fs::rename(&dir, &old).context("can't move the damaged store; `salvage NEW` leaves it")?;
+    copy.publish(&old)
+        .inspect_err(|_| drop(fs::rename(&old, &dir)))?;
     output::tell(&format!("the store was damaged: {why}"));
     for loss in losses.iter().take(REPORTED_LOSSES_MAX) {
         output::tell(&format!("lost: {loss}"));
@@ -76,7 +71,7 @@ pub(super) fn repair(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
 }
 
 /// Returns an unused path next to the directory.
-fn beside(dir: &Path, what: &str) -> anyhow::Result<PathBuf> {
+fn damaged_path(dir: &Path) -> anyhow::Result<PathBuf> {
     let name = dir.file_name().ok_or_else(|| {
         anyhow!(
             "nothing can be created next to this directory; `salvage NEW` writes to another one"
@@ -84,7 +79,7 @@ fn beside(dir: &Path, what: &str) -> anyhow::Result<PathBuf> {
     })?;
     let named = |number: usize| {
         let mut name = name.to_owned();
-        name.push(format!(".{what}"));
+        name.push(".damaged");
         if number > 1 {
             name.push(format!("-{number}"));
         }
@@ -94,25 +89,4 @@ fn beside(dir: &Path, what: &str) -> anyhow::Result<PathBuf> {
     Ok(names
         .find(|path| !path.exists())
         .expect("some name is free"))
-}
-
-/// Renames `dir` to `old`, and moves the directory `new` into its place.
-fn exchange(dir: &Path, new: &Path, old: &Path) -> anyhow::Result<()> {
-    let moved = fs::rename(dir, old).and_then(|()| {
-        fs::rename(new, dir).inspect_err(|_| {
-            let _ = fs::rename(old, dir);
-        })
-    });
-    moved.with_context(|| {
-        format!(
-            "the salvaged rows are in {:?}, which can't replace the damaged store",
-            new.display()
-        )
-    })?;
-    // Syncing the parent directory makes the renames durable. If it cannot be synced, their
-    // durability depends on the file system.
-    if let Some(Ok(parent)) = dir.parent().map(File::open) {
-        let _ = parent.sync_all();
-    }
-    Ok(())
 }

@@ -9,6 +9,7 @@ use seedbed_ordered::SortedMap;
 use seedbed_scenarios::history::History;
 use seedbed_scenarios::programs::Record;
 
+use crate::cli::draft::Draft;
 use crate::cli::program::RECORD_FILE;
 
 pub(super) const SCENARIO_FILE: &str = "scenario.toml";
@@ -52,24 +53,22 @@ pub(super) fn reserve(parent: &Path) -> anyhow::Result<PathBuf> {
 /// Fills a reserved folder. All its files appear at once.
 pub(super) fn save(path: &Path, contents: &Contents<'_>) -> anyhow::Result<()> {
     let save = || -> io::Result<()> {
-        let parent = path.parent().expect("it is in a workload's folder");
-        let staging = tempfile::Builder::new()
-            .prefix(".seedbed-")
-            .tempdir_in(parent)?;
-        let run = staging.path().join("run");
-        write_files(&run, contents)?;
+        let draft = Draft::of(path)?;
+        write_files(&draft.path(), contents)?;
         // Windows cannot rename a folder over an empty one.
         if cfg!(windows) {
             fs::remove_dir(path)?;
         }
-        fs::rename(&run, path)?;
+        draft.publish()?;
         #[cfg(unix)]
         {
-            let store = parent.parent().expect("it is in the store");
-            let (link, target) = (staging.path().join("latest"), path.strip_prefix(store));
+            let store = path.ancestors().nth(2).expect("it is in the store");
+            let (latest, target) = (store.join("latest"), path.strip_prefix(store));
             // The link is a convenience, and some file systems have none.
-            let _ = std::os::unix::fs::symlink(target.unwrap_or(path), &link)
-                .and_then(|()| fs::rename(&link, store.join("latest")));
+            let _ = Draft::of(&latest).and_then(|link| {
+                std::os::unix::fs::symlink(target.unwrap_or(path), link.path())?;
+                fs::rename(link.path(), &latest)
+            });
         }
         Ok(())
     };
@@ -87,7 +86,11 @@ fn write_files(run: &Path, contents: &Contents<'_>) -> io::Result<()> {
         .save_to(&mut |piece| record.write_all(piece))?;
     for (path, bytes) in contents.files {
         let path = run.join("node-files").join(path);
-        fs::create_dir_all(path.parent().expect("it is in a folder"))?;
+        // The nodes' files may have been private.
+        let mut builder = fs::DirBuilder::new();
+        #[cfg(unix)]
+        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+        (builder.recursive(true)).create(path.parent().expect("it is in a folder"))?;
         fs::write(path, bytes)?;
     }
     let lines = [contents.history.json_header()].into_iter();

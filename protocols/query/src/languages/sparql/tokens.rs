@@ -117,7 +117,7 @@ pub(super) fn is_among(word: &str, words: &str) -> bool {
 fn skip_blanks(text: &str, position: usize) -> usize {
     let mut rest = &text[position..];
     loop {
-        rest = rest.trim_start_matches([' ', '\t', '\r', '\n', '\u{feff}']);
+        rest = rest.trim_start_matches([' ', '\t', '\r', '\n']);
         if !rest.starts_with('#') {
             return text.len() - rest.len();
         }

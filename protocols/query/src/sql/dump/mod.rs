@@ -7,8 +7,10 @@
 //! ```
 //!
 //! The rows matter most, so they are never changed to suit a definition. A definition that cannot
-//! be honoured is left out and named in [`Restored::differences`], and the load goes on. Only damage
-//! to the file, or a change of rows that cannot be made, stops it.
+//! be honoured is left out and named in [`Restored::differences`], and the load goes on. Damage to
+//! the file stops it, and so does a loss of rows or values that the caller has not accepted.
+//!
+//! In a directory, the whole load is one transaction.
 //!
 //! The file is read in chunks, so memory holds only one statement and one batch of rows.
 
@@ -40,6 +42,16 @@ pub type Chunks<'a> = dyn FnMut() -> Result<Vec<u8>> + 'a;
 
 /// Runs a query that a dump contains, which is given in Seedbed's SQL.
 pub type Queries<'a, E> = dyn FnMut(&mut Database<'_>, &str) -> Result<(), E> + 'a;
+
+/// What to do if rows or values of a dump would be missing, or might differ.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Losses {
+    /// Stop at the first such statement.
+    #[default]
+    Refuse,
+    /// Go on, and name them in [`Restored::differences`].
+    Accept,
+}
 
 /// The outcome of loading a dump.
 #[derive(Clone, Debug)]
@@ -105,12 +117,22 @@ struct Loader<'a, 'd> {
     short_reals: SortedSet<String>,
     /// Whether the original compares some text without regard to case.
     ignores_case: bool,
+    /// The functions that were left out.
+    routines: SortedSet<String>,
+    /// Whether an insert has asked to skip or replace duplicates.
+    resolves_conflicts: bool,
     differences: SortedSet<(Difference, String)>,
+    losses: Losses,
+    /// The first loss, if it stops the load.
+    refusal: Option<DumpError>,
 }
 
 /// The first words of statements that affect only a server or its session.
 const IGNORED: &str =
     "LOCK UNLOCK FLUSH PRAGMA VACUUM REINDEX OPTIMIZE CLUSTER RESET SAVEPOINT RELEASE ROLLBACK";
+
+/// The first words of statements and of clients' commands that bring in or change rows.
+const WRITING: &str = "CALL DO LOAD COPY SOURCE i ir include include_relative read import restore";
 
 /// The first words of statements that may be left out. Any other that fails stops the load.
 const OPTIONAL: &str = "SET SELECT SHOW DESC DESCRIBE EXPLAIN CALL DO LOAD COPY SOURCE REFRESH";
@@ -148,10 +170,11 @@ pub fn check(dialect: Dialect, chunks: &mut Chunks<'_>) -> Result<(), DumpError>
 ///
 /// # Errors
 /// Fails if a table exists already, if rows cannot be read, stored or changed, or if a query
-/// fails. What was loaded until then stays.
+/// fails. A database in a directory is then unchanged. Any other keeps what was loaded.
 pub fn load<E: From<DumpError>>(
     database: &mut Database<'_>,
     dialect: Dialect,
+    losses: Losses,
     chunks: &mut Chunks<'_>,
     queries: &mut Queries<'_, E>,
 ) -> Result<Restored, E> {
@@ -173,11 +196,18 @@ pub fn load<E: From<DumpError>>(
         doubtful_views: SortedSet::new(),
         short_reals: SortedSet::new(),
         ignores_case: dialect == Dialect::MySql,
+        routines: SortedSet::new(),
+        resolves_conflicts: false,
         differences: SortedSet::new(),
+        losses,
+        refusal: None,
     };
-    while let Some(query) = loader.until_query().map_err(|it| loader.locate(it))? {
-        queries(loader.database, &query)?;
+    // A transaction needs room for the old version of each table, which a simulated disk may lack.
+    if loader.database.options().is_in_directory {
+        loader.database.begin_dump();
     }
+    let result = loader.run(queries);
+    result.inspect_err(|_| loader.database.roll_back())?;
     Ok(Restored {
         rows: loader.rows,
         differences: loader.describe_differences(),
@@ -185,9 +215,24 @@ pub fn load<E: From<DumpError>>(
 }
 
 impl Loader<'_, '_> {
+    fn run<E: From<DumpError>>(&mut self, queries: &mut Queries<'_, E>) -> Result<(), E> {
+        loop {
+            let next = self.until_query();
+            if let Some(refusal) = self.refusal.take() {
+                return Err(refusal.into());
+            }
+            match next.map_err(|error| self.locate(error))? {
+                Some(query) => queries(self.database, &query)?,
+                None => break,
+            }
+        }
+        let committed = self.database.commit_dump();
+        committed.map_err(|error| self.reader.locate(error).into())
+    }
+
     /// Runs statements up to the next query, and returns it. Without one, completes the load.
     fn until_query(&mut self) -> Result<Option<String>> {
-        while self.reader.next_statement()? {
+        while self.refusal.is_none() && self.reader.next_statement()? {
             if self.read_rows()? {
                 continue;
             }
@@ -228,7 +273,7 @@ impl Loader<'_, '_> {
             || verb.is("ALTER")
             || verb.text.starts_with(['\\', '.'])
         {
-            self.attempt(&text, &self.quote(&text))?;
+            self.optional(words, &text)?;
         } else {
             return self.read_or_change(words);
         }
@@ -247,17 +292,39 @@ impl Loader<'_, '_> {
             return Ok(Some(text));
         }
         if words[0].is(OPTIONAL) {
-            self.attempt(&text, &self.quote(&text))?;
-            return Ok(None);
+            return self.optional(words, &text).map(|()| None);
         }
-        self.database.execute(&text)?;
         if let Some(reason) = self.doubt(&words[1..]) {
-            self.note(
-                Difference::Doubtful,
-                format!("{} ({reason})", self.quote(&text)),
-            );
+            let what = format!("{} ({reason})", self.quote(&text));
+            self.lose(Difference::Doubtful, what);
         }
-        Ok(None)
+        // The keys of an earlier load must not pass the change on either.
+        if !self.are_keys_on && words[0].is("UPDATE DELETE") {
+            for word in words.iter().take(3) {
+                self.detach(&word.unquoted())?;
+            }
+        }
+        self.database.execute(&text).map(|_| None)
+    }
+
+    /// Runs a statement that may be left out. That is a loss if the statement could change rows.
+    fn optional(&mut self, words: &[Word], text: &str) -> Result<()> {
+        let verb = text
+            .trim_start_matches(['\\', '.', ' '])
+            .split([' ', '('])
+            .next();
+        let is_verb = |name: &str| verb.is_some_and(|verb| verb.eq_ignore_ascii_case(name));
+        let is_routine = |word: &Word| {
+            self.routines
+                .contains(&word.unquoted().to_ascii_lowercase())
+        };
+        let writes = (WRITING.split(' ').any(is_verb) && !has(words, "STDOUT"))
+            || (is_verb("SELECT") && (has(words, "lowrite") || words.iter().any(is_routine)));
+        let what = self.quote(text);
+        if !self.attempt(text, &what)? && writes {
+            self.refuse(format!("{what} cannot run, so its rows would be missing"));
+        }
+        Ok(())
     }
 
     /// Runs a statement, or else notes that `what` is left out. Returns whether it ran.
@@ -295,6 +362,24 @@ impl Loader<'_, '_> {
 
     fn note(&mut self, difference: Difference, what: String) {
         self.differences.insert((difference, what));
+    }
+
+    /// Notes a difference in the rows themselves.
+    fn lose(&mut self, difference: Difference, what: String) {
+        self.refuse(if difference == Difference::Null {
+            format!("a value of {what} cannot be computed, and would be NULL")
+        } else {
+            format!("the rows may differ from the original: {what}")
+        });
+        self.note(difference, what);
+    }
+
+    /// Stops the load after the current statement, unless losses are accepted.
+    fn refuse(&mut self, message: String) {
+        if self.losses == Losses::Refuse && self.refusal.is_none() {
+            let error = Error::new(message).help("Add --allow-loss to load the dump all the same.");
+            self.refusal = Some(self.reader.locate(error));
+        }
     }
 
     fn describe_differences(&self) -> Vec<String> {

@@ -147,9 +147,13 @@ impl Loader<'_, '_> {
             let error = self.database.execute(statement).err();
             return error.filter(|it| it.cause.is_some()).map_or(Ok(()), Err);
         }
-        if self.attempt(statement, what)?
-            && let Some(reason) = self.doubt(query)
-        {
+        if !self.attempt(statement, what)? {
+            if postponed.stage == Stage::Values {
+                self.refuse(format!("{what} would be left out"));
+            } else if postponed.stage == Stage::Constraint {
+                self.refuse_duplicates(owner);
+            }
+        } else if let Some(reason) = self.doubt(query) {
             self.doubtful_views.insert(owner.to_ascii_lowercase());
             self.note(Difference::Doubtful, format!("{what} ({reason})"));
         }

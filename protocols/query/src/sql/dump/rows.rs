@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::reader::{unescape, utf8};
 use super::words::{Name, Word, after, group, has, join, name, names, skip, strip};
-use super::{Dialect, Difference, Loader};
+use super::{Dialect, Difference, Loader, Losses};
 use crate::catalog::{Column, Generator, Table, Width, is_same_name};
 use crate::sql::binder::counted;
 use crate::sql::errors::unsupported;
@@ -64,6 +64,8 @@ impl Loader<'_, '_> {
         }
         if self.batch.is_some() {
             self.values(values + 1)?;
+        } else {
+            self.refuse_rows();
         }
         Ok(true)
     }
@@ -102,7 +104,28 @@ impl Loader<'_, '_> {
         )))
     }
 
+    /// Refuses rows whose table was left out.
+    fn refuse_rows(&mut self) {
+        if self.losses == Losses::Refuse && self.refusal.is_none() {
+            let left_out = self.describe_differences().into_iter().next();
+            self.refuse(format!(
+                "these rows have no table ({})",
+                left_out.unwrap_or_default()
+            ));
+        }
+    }
+
+    /// Refuses to drop a constraint by which rows should have been skipped or replaced.
+    pub(super) fn refuse_duplicates(&mut self, table: &str) {
+        if self.resolves_conflicts {
+            self.refuse(format!(
+                "the duplicates in `{table}` cannot be skipped or replaced"
+            ));
+        }
+    }
+
     fn note_conflicts(&mut self) {
+        self.resolves_conflicts = true;
         let what = "inserts that skip or replace duplicates (every row is kept)";
         self.note(Difference::Doubtful, what.to_owned());
     }
@@ -150,6 +173,8 @@ impl Loader<'_, '_> {
             }
             if self.batch.is_some() {
                 self.add_row(fields.into_iter(), |_, value, _| Ok(Some(value)))?;
+            } else {
+                self.refuse_rows();
             }
         }
         Ok(())
@@ -178,7 +203,12 @@ impl Loader<'_, '_> {
                 "the rows of `{}` were inserted without its {lacking}, which may change other tables too",
                 name.own
             );
-            self.note(Difference::Doubtful, what);
+            // The data of a dump that is split in two has the effects of its triggers.
+            if declared.lacking.is_some() {
+                self.note(Difference::Doubtful, what);
+            } else {
+                self.lose(Difference::Doubtful, what);
+            }
         }
         let list = strip(rest, "(").and(group(rest)).map_or(&[][..], |it| it.0);
         let named = names(list).into_iter().map(|it| declared.column(&it));
@@ -334,7 +364,7 @@ impl Loader<'_, '_> {
     }
 
     fn unknown_value(&mut self, table: &Table, position: usize) -> Value {
-        self.note(Difference::Null, column_name(table, position));
+        self.lose(Difference::Null, column_name(table, position));
         Value::Null
     }
 
@@ -423,6 +453,7 @@ impl Loader<'_, '_> {
                     .extend(old.foreign_keys.into_iter().map(|it| (name.clone(), it)));
                 self.redefine(name, |table| table.foreign_keys.clear())?;
             } else if table != old {
+                self.refuse_duplicates(name);
                 self.note(
                     Difference::LeftOut,
                     format!("the constraints of `{name}` ({})", error.message),

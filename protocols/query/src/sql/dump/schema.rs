@@ -69,6 +69,7 @@ impl Loader<'_, '_> {
             || (kind.is("SEQUENCE")
                 && !counts_from_one(&Vec::from_iter(rest.iter().map(|it| &*it.text))))
         {
+            (self.routines).extend(kind.is("FUNCTION").then(|| name.own.to_ascii_lowercase()));
             self.missing_tables.extend(kind.is("TABLE").then_some(name));
             self.note(Difference::LeftOut, what);
         }

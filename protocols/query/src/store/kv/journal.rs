@@ -15,6 +15,9 @@
 //! record*, whose key and value are the ends of the range, and the range is erased after the
 //! commit. The last batch of a spilled statement declares its undo records garbage, and that
 //! commits it.
+//!
+//! A *block* of statements is one large statement. Each of them spills when it ends, so one that
+//! fails is undone by the undo records after those of its predecessor.
 
 use std::mem;
 use std::ops::Range;
@@ -23,7 +26,7 @@ use bytes::Bytes;
 use seedbed_storage::{Change, EngineKind, ScanDirection};
 
 use super::engines::is_full;
-use super::{Engines, KeyRange, Kv, Records, Space, end_of_prefix, successor};
+use super::{Engines, KeyRange, Kv, Records, Space, Tail, end_of_prefix, successor};
 use crate::store::{key, row};
 use crate::{Error, Planted, Result, TableEngine};
 
@@ -104,9 +107,34 @@ impl Kv<'_> {
         batch.write(engines, engine, &mut statement.spilled_batches)
     }
 
-    /// Makes the statement durable. Returns the size of the keys and values written to each space.
+    /// Ends a statement of a block, without making it durable. Returns the same as [`Kv::commit`].
+    pub(crate) fn keep(&mut self) -> Result<Vec<(Space, u64)>> {
+        let Some(engine) = self.statement.engine else {
+            return Ok(Vec::new());
+        };
+        for (space, changes) in &mut self.statement.spaces {
+            // A space without a tail has too few changes to repay the search for one.
+            changes.tail.get_or_insert_with(|| {
+                let end = space.bounds(&KeyRange::ALL).end;
+                Tail {
+                    start: end.clone(),
+                    unwritten: end,
+                    has_undo_record: false,
+                }
+            });
+        }
+        self.spill(engine)?;
+        self.statement.kept_batches = self.statement.spilled_batches;
+        let spaces = mem::take(&mut self.statement.spaces).into_iter();
+        Ok(Vec::from_iter(
+            spaces.map(|(space, changes)| (space, changes.written_bytes)),
+        ))
+    }
+
+    /// Makes the statement durable, with the earlier ones of its block.
+    /// Returns the size of the keys and values written to each space.
     pub(crate) fn commit(&mut self) -> Result<Vec<(Space, u64)>> {
-        let Some(engine) = self.statement.engine() else {
+        let Some(engine) = self.statement.engine else {
             return Ok(Vec::new());
         };
         let spaces = self.statement.spaces.values();
@@ -153,11 +181,24 @@ impl Kv<'_> {
         Ok(written)
     }
 
+    /// Makes the next rollback include the earlier statements of the block.
+    pub(crate) fn forget_kept(&mut self) {
+        self.statement.kept_batches = 0;
+    }
+
     /// Discards the statement's changes. If they filled the disk, their space is given back.
     pub(crate) fn roll_back(&mut self) -> Result<()> {
         let statement = mem::take(&mut self.statement);
-        if let Some(engine) = statement.engine().filter(|_| statement.spilled_batches > 0) {
-            undo(&mut self.engines, engine).inspect_err(|_| self.engines.stop(engine))?;
+        let kept = statement.kept_batches;
+        if kept > 0 {
+            self.statement.engine = statement.engine;
+            (self.statement.spilled_batches, self.statement.kept_batches) = (kept, kept);
+        }
+        if let Some(engine) = statement
+            .engine
+            .filter(|_| statement.spilled_batches > kept)
+        {
+            undo(&mut self.engines, engine, kept).inspect_err(|_| self.engines.stop(engine))?;
         }
         self.engines.reclaim()
     }
@@ -172,7 +213,7 @@ impl Kv<'_> {
             if self.planted == Some(Planted::NoUndoAfterCrash) {
                 erase(&mut self.engines, engine, undo_records)?;
             } else {
-                undo(&mut self.engines, engine)?;
+                undo(&mut self.engines, engine, 0)?;
             }
         }
         erase_garbage(&mut self.engines, engine)
@@ -191,7 +232,7 @@ impl SpillBatch {
         }
         *count += 1;
         if !self.undo.is_empty() {
-            let key = Space::of_records(engine, Records::Undo).absolute(&key::of_integer(*count));
+            let key = undo_key(engine, *count);
             self.changes.push(to_change(key, Some(self.undo.into())));
         }
         engines.write(engine, &self.changes)?;
@@ -201,6 +242,10 @@ impl SpillBatch {
 
 fn records(engine: TableEngine, records: Records) -> Range<Vec<u8>> {
     Space::of_records(engine, records).bounds(&KeyRange::ALL)
+}
+
+fn undo_key(engine: TableEngine, batch: i64) -> Vec<u8> {
+    Space::of_records(engine, Records::Undo).absolute(&key::of_integer(batch))
 }
 
 fn size_bytes(key: &[u8], value: Option<&Bytes>) -> usize {
@@ -220,9 +265,10 @@ fn push_undo(undo: &mut Vec<u8>, tag: u8, first: &[u8], second: &[u8]) {
     row::push_bytes(undo, second);
 }
 
-/// Applies and removes the undo records. If this is interrupted, it can start again.
-fn undo(engines: &mut Engines<'_>, engine: TableEngine) -> Result<()> {
-    let mut remaining = records(engine, Records::Undo);
+/// Applies and removes the undo records after the first `kept` batches. If this is interrupted, it
+/// can start again.
+fn undo(engines: &mut Engines<'_>, engine: TableEngine, kept: i64) -> Result<()> {
+    let mut remaining = undo_key(engine, kept + 1)..records(engine, Records::Undo).end;
     while let Some(record) = engines.last(engine, &remaining)? {
         let (mut batch, mut rest) = (Vec::new(), &record.value[..]);
         while let Some(&tag) = rest.split_off_first() {

@@ -58,10 +58,13 @@ pub(crate) struct Kv<'d> {
 /// The changes of the current statement, which all belong to one engine.
 #[derive(Default)]
 struct Statement {
+    engine: Option<TableEngine>,
     spaces: BTreeMap<Space, Changes>,
     pending_bytes: usize,
     /// The number of batches that were written before the commit.
     spilled_batches: i64,
+    /// The number of those batches that belong to earlier statements of a block.
+    kept_batches: i64,
 }
 
 /// The statement's changes to one space. Keys include the prefix.
@@ -172,12 +175,15 @@ impl<'d> Kv<'d> {
     }
 
     fn change(&mut self, space: Space, key: &[u8], value: Option<Bytes>) -> Result<()> {
-        match self.statement.engine() {
-            None => self.begin(space.engine)?,
+        match self.statement.engine {
+            None => {
+                self.begin(space.engine)?;
+                self.statement.engine = Some(space.engine);
+            }
             Some(engine) if engine != space.engine => {
                 let other = space.engine;
                 return Err(Error::new(format!(
-                    "one statement cannot change both the {engine} engine and the {other} engine"
+                    "one statement or transaction cannot change both the {engine} engine and the {other} engine"
                 ))
                 .help("Put the tables and their materialised views in the same engine."));
             }
@@ -202,12 +208,6 @@ impl<'d> Kv<'d> {
             self.spill(space.engine)?;
         }
         Ok(())
-    }
-}
-
-impl Statement {
-    fn engine(&self) -> Option<TableEngine> {
-        self.spaces.first_key_value().map(|(space, _)| space.engine)
     }
 }
 

@@ -160,10 +160,8 @@ fn statements_without_meaning_are_named() {
         kinds,
         [
             "PRAGMA",
-            "BEGIN",
             "DELETE FROM sqlite_sequence",
             "CREATE INDEX of an unsupported kind",
-            "COMMIT"
         ]
     );
 }

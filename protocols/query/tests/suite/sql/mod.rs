@@ -150,9 +150,9 @@ fn a_statement_with_missing_words_gives_an_answer_or_an_error_with_a_position() 
 }
 
 #[test]
-fn a_script_may_have_a_byte_order_mark_comments_and_any_line_ending() {
+fn a_script_may_have_comments_and_any_line_ending() {
     for newline in ["\n", "\r\n", "\r"] {
-        let text = "\u{feff}-- it's; é\nSELECT 'é;\n--' /* ; */\n;;\n\tSELECT 1 +\n\t2 -- end";
+        let text = "-- it's; é\nSELECT 'é;\n--' /* ; */\n;;\n\tSELECT 1 +\n\t2 -- end";
         let text = text.replace('\n', newline);
         let statements = sql::parse(&text).unwrap();
         let texts: Vec<&str> = statements.iter().map(|it| &text[it.span()]).collect();

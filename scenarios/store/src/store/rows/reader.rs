@@ -1,11 +1,14 @@
 //! Reads files of rows incrementally, so that a file may be larger than memory.
 
-use seedbed_text::csv::Dialect;
 use seedbed_text::diagnostic::Diagnostic;
+use seedbed_text::encoding::Decoder;
 use seedbed_text::records::{Framing, Records};
 
-use super::table::{self, HEADER};
-use super::{Form, KeyValue, OBJECT, Problem, Spelling, read_json_line};
+use super::table::Columns;
+use super::{Form, KeyValue, OBJECT, Spelling, read_json_line};
+
+const NOT_TEXT_HELP: &str = "save the file as UTF-8 (in Excel, \"CSV UTF-8\"); with --hex, binary \
+    keys and values are written as hexadecimal digits";
 
 /// A file that begins with more than this many bytes of whitespace is assumed to be JSON Lines.
 const BLANK_BYTES_MAX: usize = 1 << 20;
@@ -18,8 +21,9 @@ pub struct Reader<F> {
     records: Records<F>,
     form: Option<Form>,
     spelling: Spelling,
-    /// The dialect of a table, once its header has been read.
-    dialect: Option<Dialect>,
+    is_raw: bool,
+    /// The columns of a table, once its header has been read.
+    columns: Option<Columns>,
     empty_rows: u64,
     has_failed: bool,
 }
@@ -29,13 +33,25 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
     /// is detected from the first few characters.
     pub fn new(file: &str, source: F, form: Option<Form>, spelling: Spelling) -> Self {
         Self {
-            records: Records::new(file, source),
+            records: Records::with_decoder(Decoder::new(file).help(NOT_TEXT_HELP), source),
             form,
             spelling,
-            dialect: None,
+            is_raw: false,
+            columns: None,
             empty_rows: 0,
             has_failed: false,
         }
+    }
+
+    /// Chooses whether to keep the apostrophe before a formula in CSV, and quotes in TSV.
+    #[must_use]
+    pub fn raw(self, is_raw: bool) -> Self {
+        Self { is_raw, ..self }
+    }
+
+    /// Returns the headings of the table's columns that are not read.
+    pub fn other_columns(&self) -> &[String] {
+        self.columns.as_ref().map_or(&[], |columns| &columns.others)
     }
 
     /// Returns the number of table rows that were skipped because they had neither a key nor a
@@ -50,66 +66,35 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
             return Ok(form);
         }
         let is_enough =
-            |text: &[u8]| text.trim_ascii_start().len() >= 4 || text.len() > BLANK_BYTES_MAX;
-        let begin = self.records.peek(is_enough)?.trim_ascii_start();
-        let name = begin.strip_prefix(b"\"").unwrap_or(begin);
-        let is_csv = (name.get(..3)).is_some_and(|it| it.eq_ignore_ascii_case(b"key"));
-        Ok(*self
-            .form
-            .insert(if is_csv { Form::Csv } else { Form::JsonLines }))
+            |text: &[u8]| !text.trim_ascii_start().is_empty() || text.len() > BLANK_BYTES_MAX;
+        let form = match self.records.peek(is_enough)?.trim_ascii_start() {
+            [] | [b'{' | b'[', ..] => Form::JsonLines,
+            _ => Form::Csv,
+        };
+        Ok(*self.form.insert(form))
     }
 
     fn next_row(&mut self) -> Result<Option<KeyValue>, Box<Diagnostic>> {
-        let form = self.form()?;
-        loop {
-            let framing = match (form, self.dialect) {
-                (Form::JsonLines, _) => Framing::JsonLines(OBJECT),
-                (Form::Csv, dialect) => dialect.map_or(Framing::Lines, Dialect::framing),
+        if self.form()? == Form::Csv && self.columns.is_none() {
+            self.columns = Some(Columns::open(&mut self.records, self.is_raw)?);
+        }
+        let framing = match &self.columns {
+            Some(columns) => columns.layout.dialect.framing(),
+            None => Framing::JsonLines(OBJECT),
+        };
+        while self.records.advance(framing)? {
+            let text = self.records.text();
+            let row = match &self.columns {
+                Some(columns) => columns.read(text, self.spelling),
+                None if text.trim_ascii().is_empty() => Ok(None),
+                None => read_json_line(text, self.spelling).map(Some),
             };
-            if !self.records.advance(framing)? {
-                if form == Form::Csv && self.dialect.is_none() {
-                    let problem = Problem::new(0..0, "the file is empty");
-                    return Err(self.records.locate(problem.expected(HEADER)));
-                }
-                return Ok(None);
-            }
-            let row = self.read_record(form);
-            if let Some(row) = row.map_err(|problem| self.records.locate(problem))? {
-                return Ok(Some(row));
-            }
-        }
-    }
-
-    /// Reads the current record, which may also be blank or a header.
-    fn read_record(&mut self, form: Form) -> Result<Option<KeyValue>, Problem> {
-        let record = std::str::from_utf8(self.records.bytes()).map_err(|error| {
-            let at = error.valid_up_to();
-            Problem::new(at..at + 1, "this is not UTF-8 text")
-                .help("with --hex, keys and values are written as hexadecimal digits")
-        })?;
-        let is_tsv_row = self.dialect == Some(Dialect::EscapedTabs) && record.contains('\t');
-        if !is_tsv_row && record.trim_ascii().is_empty() {
-            return Ok(None);
-        }
-        if form == Form::JsonLines {
-            return read_json_line(record, self.spelling).map(Some);
-        }
-        let dialect = self.dialect.unwrap_or_else(|| table::dialect(record));
-        let mut fields = table::fields(record, dialect)?;
-        if self.dialect.replace(dialect).is_none() {
-            table::read_header(&fields, dialect.separator())?;
-        } else if fields.iter().all(|field| field.span.is_empty()) {
-            self.empty_rows += 1;
-        } else {
-            for field in fields
-                .iter_mut()
-                .filter(|_| dialect != Dialect::EscapedTabs)
-            {
-                if field.text.starts_with('\'') && super::needs_apostrophe(&field.text) {
-                    field.text.to_mut().remove(0);
+            match row.map_err(|problem| self.records.locate(problem))? {
+                Some(row) => return Ok(Some(row)),
+                None => {
+                    self.empty_rows += u64::from(!text.trim_matches([' ', '\r', '\n']).is_empty())
                 }
             }
-            return table::read_row(&fields, self.spelling).map(Some);
         }
         Ok(None)
     }
@@ -173,6 +158,8 @@ mod tests {
             [" ", " "],
             ["x;y,z", ""],
             ["", "\"é\""],
+            ["=1", "'=1"],
+            ["key", "value"],
         ];
         for table in [Table::Csv, Table::Tsv] {
             let lines = rows.map(|[key, value]| {
@@ -191,20 +178,20 @@ mod tests {
             "key;value\r\na;1,5\r\n;\r\n",
             "Key,Value\na,\"1,5\"",
             "\"KEY\";\"VALUE\"\n\"a\";\"1,5\"\n",
-            "Key\tValue\r\na\t1,5\r\n\t\r\n",
+            "Key\tValue\r\na\t\"1,5\"\r\n\t\r\n",
+            "value,key\r\"1,5\",a,\r",
+            "Prices\n\nnote, key, value\n-, a, \"1,5\"\n",
         ] {
             assert_eq!(read(text).unwrap(), [["a", "1,5"]], "{text}");
         }
         for (text, message) in [
-            ("key,value\ra,1\r", "not with CR alone"),
+            ("key\tvalue\na\t\"1,5\"\n", "rows:2:3: error: these quotes"),
+            ("key,value,key\na,1,b\n", "expected one column `key`"),
             (
                 "key\tvalue\na\tC:\\Users\n",
                 "rows:2:5: error: this backslash does not start a valid escape",
             ),
-            (
-                "key;value\na,1\n",
-                "rows:2:1: error: there is one value in this row",
-            ),
+            ("key;value\na,1\n", "rows:2:4: error: this row has 1 value"),
             (
                 "key;value\n\"a\",1\n",
                 "expected a semicolon or the end of the line",

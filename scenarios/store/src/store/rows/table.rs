@@ -1,66 +1,89 @@
-//! Parses the rows of a table in TSV, or in CSV with commas or semicolons. The header determines
-//! the format.
+//! Reads the columns `key` and `value` of a table.
 //!
-//! CSV must follow RFC 4180. Other programs repair malformed CSV, each in its own way, but this
-//! parser rejects unclosed quotes and text after a closing quote. TSV has no quoting, and uses the
-//! escapes that [`Table::Tsv`](super::Table::Tsv) writes.
+//! A table with exactly the header that `scan` writes is read exactly as `scan` writes it. In CSV,
+//! spaces then belong to the values. TSV then has escapes, and no quotes.
 
 use seedbed_text::csv::{Dialect, Field, Separator};
+use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::near::quoted;
+use seedbed_text::records::Records;
+use seedbed_text::table::{Layout, Options};
 
-use super::{KeyValue, Problem, Spelling, row};
+use super::{KeyValue, Problem, Spelling, Table, is_quoted, row};
 
-/// The description of the expected header, for error messages.
-pub(super) const HEADER: &str = "the header `key,value`";
+const HEADINGS: [&str; 2] = ["key", "value"];
 
-/// The description of the expected fields, for error messages.
-const TWO_FIELDS: &str = "two, a key and a value";
-
-/// Detects the dialect that a header uses. Tabs are tried last, because a tab may also be padding
-/// around a comma.
-pub(super) fn dialect(header: &str) -> Dialect {
-    let separator = [Separator::Comma, Separator::Semicolon, Separator::Tab]
-        .into_iter()
-        .find(|it| header.contains(it.char()));
-    match separator.unwrap_or(Separator::Comma) {
-        Separator::Tab => Dialect::EscapedTabs,
-        separator => Dialect::Strict(separator),
-    }
+/// A table whose header has been read.
+pub(super) struct Columns {
+    pub(super) layout: Layout,
+    /// The positions of the key and of the value.
+    positions: [usize; 2],
+    /// The headings of the other columns.
+    pub(super) others: Vec<String>,
 }
 
-/// Parses the fields of a record.
-pub(super) fn fields(record: &str, dialect: Dialect) -> Result<Vec<Field<'_>>, Problem> {
-    (dialect.fields(record)).map_err(|problem| problem.or_expected(TWO_FIELDS))
-}
-
-pub(super) fn read_header(header: &[Field<'_>], separator: Separator) -> Result<(), Problem> {
-    let names: Vec<&str> = header
-        .iter()
-        .map(|field| field.text.trim().trim_matches('"'))
-        .collect();
-    if matches!(names[..], [key, value] if key.eq_ignore_ascii_case("key") && value.eq_ignore_ascii_case("value"))
-    {
-        return Ok(());
-    }
-    let span = header[0].span.start..header[header.len() - 1].span.end;
-    let what = format!(
-        "the header is {}",
-        quoted(&names.join(&separator.char().to_string()))
-    );
-    Err(Problem::new(span, what).expected(HEADER))
-}
-
-pub(super) fn read_row(record: &[Field<'_>], spelling: Spelling) -> Result<KeyValue, Problem> {
-    let [key, value] = record else {
-        let span = record[0].span.start..record[record.len() - 1].span.end;
-        let what = match record.len() {
-            1 => "there is one value in this row".to_owned(),
-            many => format!("there are {many} values in this row"),
+impl Columns {
+    /// Reads everything above the first row.
+    pub(super) fn open(
+        records: &mut Records<impl FnMut() -> Result<Vec<u8>, String>>,
+        is_raw: bool,
+    ) -> Result<Self, Box<Diagnostic>> {
+        records.accept_cr_line_ends()?;
+        let options = Options {
+            headings: &HEADINGS,
+            is_raw,
+            ..Options::default()
         };
-        return Err(Problem::new(span, what).expected(TWO_FIELDS));
-    };
-    row(&key.text, &value.text, spelling).map_err(|(is_value, what)| {
-        let field = if is_value { value } else { key };
-        Problem::new(field.span.clone(), what)
-    })
+        let mut layout = Layout::find(records, options)?;
+        let header = layout.header(records)?;
+        let mut names = Vec::from_iter(header.iter().map(|field| field.text.to_string()));
+        let mut positions = [0; 2];
+        for (position, wanted) in positions.iter_mut().zip(HEADINGS) {
+            let mut found = (0..names.len()).filter(|&at| names[at].eq_ignore_ascii_case(wanted));
+            let (Some(only), None) = (found.next(), found.next()) else {
+                let text = records.text().trim_ascii_end();
+                let problem =
+                    Problem::new(0..text.len(), format!("the header is {}", quoted(text)));
+                return Err(records.locate(problem.expected("one column `key` and one `value`")));
+            };
+            *position = only;
+            names[only].clear();
+        }
+        names.retain(|name| !name.is_empty());
+        let (text, separator) = (records.text(), layout.dialect.separator());
+        if text.trim_end_matches(['\r', '\n']) == Table::Tsv.header() {
+            layout.dialect = Dialect::EscapedTabs;
+        } else if !text.contains(' ') || separator == Separator::Tab {
+            layout.dialect = Dialect::Strict(separator);
+        }
+        Ok(Self {
+            layout,
+            positions,
+            others: names,
+        })
+    }
+
+    /// Returns the key and the value in a record, or `None` if it has neither.
+    pub(super) fn read(&self, text: &str, spelling: Spelling) -> Result<Option<KeyValue>, Problem> {
+        let Some(fields) = self.layout.row(text)? else {
+            return Ok(None);
+        };
+        let [key, value] = self.positions.map(|position| &fields[position]);
+        if key.span.is_empty() && value.span.is_empty() {
+            return Ok(None);
+        }
+        if self.layout.dialect == Dialect::EscapedTabs && !self.layout.is_raw {
+            let is_unclear = |field: &&Field<'_>| is_quoted(&text[field.span.clone()]);
+            if let Some(field) = [key, value].into_iter().find(is_unclear) {
+                let message = "these quotes may or may not be part of the value";
+                return Err(Problem::new(field.span.clone(), message)
+                    .help("if a spreadsheet added them, save the table as CSV; --raw keeps them"));
+            }
+        }
+        let row = row(&key.text, &value.text, spelling).map_err(|(is_value, what)| {
+            let field = if is_value { value } else { key };
+            Problem::new(field.span.clone(), what)
+        });
+        row.map(Some)
+    }
 }

@@ -25,7 +25,7 @@ struct Run<'a, 'm> {
     model: &'a mut Model,
     monitor: &'a mut Monitor<'m>,
     is_stopped: bool,
-    /// The number of statements that have run.
+    /// The number of statements that have taken effect.
     finished: usize,
     kept: Rows,
     kept_bytes: usize,
@@ -58,6 +58,7 @@ pub(super) fn run(model: &mut Model, database: &mut Database<'_>, monitor: &mut 
     };
     let result = script.and_then(|script| run.statements(&script, database));
     let (is_stopped, finished) = (run.is_stopped, run.finished);
+    database.roll_back();
     model.schema = Schema::of(database);
     model.status = match result {
         _ if is_stopped && model.outcome.is_none() => Status::Notice(format!(
@@ -121,9 +122,11 @@ impl Run<'_, '_> {
         let Some((last, earlier)) = script.statements().split_last() else {
             return Ok(());
         };
-        for statement in earlier {
+        for (count, statement) in (1..).zip(earlier) {
             script.run(statement, database, self)?;
-            self.finished += 1;
+            if !database.is_in_transaction() {
+                self.finished = count;
+            }
             if self.poll().is_break() {
                 return Ok(());
             }

@@ -10,8 +10,6 @@ use std::time::{Duration, Instant};
 use crossterm::event::{self, EnableBracketedPaste};
 use crossterm::execute;
 use seedbed_workbench::query::Database;
-use signal_hook::consts::{SIGINT, SIGTERM};
-use signal_hook::flag;
 
 use super::draw;
 use super::input::Input;
@@ -19,6 +17,7 @@ use super::model::{Model, Status};
 use super::run::run;
 use super::update::{Effect, update};
 use crate::cli::explore::Screen;
+use crate::cli::signals;
 use seedbed_lab::layout::Size;
 
 /// The interval between frames while a statement runs, and between checks for a signal.
@@ -34,14 +33,10 @@ struct Console {
 
 /// Shows the screen until the user leaves.
 pub(super) fn show(model: &mut Model, database: &mut Database<'_>) -> anyhow::Result<()> {
-    let is_signalled = Arc::default();
-    for signal in [SIGINT, SIGTERM] {
-        flag::register(signal, Arc::clone(&is_signalled))?;
-    }
     let mut console = Console {
+        is_signalled: signals::listen(),
         screen: Screen::open()?,
         pending: VecDeque::new(),
-        is_signalled,
     };
     // A terminal without this mode sends pasted text as keys.
     let _ = execute!(io::stdout(), EnableBracketedPaste);
