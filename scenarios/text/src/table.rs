@@ -35,7 +35,7 @@ pub struct Options<'a> {
     pub separator: Option<Separator>,
     /// Whether the first row holds values instead of names.
     pub lacks_header: bool,
-    /// Headings in lower case. The first row that has one of them is the header.
+    /// Headings in lower case. A row that has one of them is preferred as the header.
     pub headings: &'a [&'a str],
     /// Whether apostrophes are always part of the values.
     pub is_raw: bool,
@@ -89,7 +89,7 @@ impl Layout {
                 continue;
             }
             let shapes = shapes(sample, separator, declared.is_some(), options.headings);
-            let known = shapes.iter().position(|shape| shape.headings > 0);
+            let known = known_header(&shapes);
             let (known_count, score) = (known.map(|at| shapes[at].headings), score(&shapes));
             let rank = (known_count, score, score.is_none() && separator == usual);
             if best.as_ref().is_none_or(|(top, _, _, _)| rank > *top) {
@@ -281,6 +281,17 @@ fn shapes(sample: &[u8], separator: Separator, skips_first: bool, known: &[&str]
 fn is_number(text: &str) -> bool {
     let digits = text.replace([',', '.', ' ', '\u{a0}', '\u{202f}', '\'', '’', '−'], "");
     digits.parse().is_ok_and(f64::is_finite)
+}
+
+/// Returns the first row with a known heading, unless the rows above it may be data.
+fn known_header(shapes: &[Shape]) -> Option<usize> {
+    let at = shapes.iter().position(|shape| shape.headings > 0)?;
+    let (above, header) = (&shapes[..at], &shapes[at]);
+    let is_apart = above
+        .last()
+        .is_some_and(|last| last.position + 1 < header.position);
+    let are_titles = is_apart || above.iter().all(|row| row.filled < header.filled);
+    (are_titles && at <= PREAMBLE_ROWS_MAX).then_some(at)
 }
 
 /// Rates a separator by the number of rows that it splits into the same number of fields, and then

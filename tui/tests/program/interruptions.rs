@@ -208,6 +208,7 @@ fn file_operations<'a>(log: &'a str, bench: &Bench) -> Vec<(&'a str, usize)> {
     points
 }
 
+#[expect(clippy::print_stdout, reason = "the counts say what was covered")]
 fn interrupt_all(name: &str, cases: &[Case]) {
     let mut random = Stream::named(Seed(1), name);
     let runs: usize = cases.iter().map(|case| case.interrupt(&mut random)).sum();

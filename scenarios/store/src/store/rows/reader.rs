@@ -92,7 +92,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
             match row.map_err(|problem| self.records.locate(problem))? {
                 Some(row) => return Ok(Some(row)),
                 None => {
-                    self.empty_rows += u64::from(!text.trim_matches([' ', '\r', '\n']).is_empty())
+                    self.empty_rows += u64::from(!text.trim_matches([' ', '\r', '\n']).is_empty());
                 }
             }
         }
@@ -186,6 +186,7 @@ mod tests {
         }
         for (text, message) in [
             ("key\tvalue\na\t\"1,5\"\n", "rows:2:3: error: these quotes"),
+            ("a,1\nkey,value\nb,2\n", "rows:1:1: error: the header is"),
             ("key,value,key\na,1,b\n", "expected one column `key`"),
             (
                 "key\tvalue\na\tC:\\Users\n",
