@@ -40,6 +40,28 @@ fn a_copy_or_a_replacement_is_no_more_open_than_its_original() {
 }
 
 #[test]
+fn a_node_has_a_private_folder_and_no_variable_that_only_begins_like_an_inherited_one() {
+    let bench = Bench::new();
+    bench.put("node.sh", "#!/bin/sh\nenv >&2\nls -ld .. >&2\n");
+    set_mode(&bench, "node.sh", 0o755);
+    let mut test = bench.command("test -w echo --bin ./node.sh --node-count 1 --tier recorded");
+    let variables = [
+        "HOMEBREW_TOKEN",
+        "GEM_HOST_API_KEY",
+        "USER_PASSWORD",
+        "GEM_HOME",
+    ];
+    test.envs(variables.map(|name| (name, "made-up")));
+    assert_eq!(test.output().unwrap().status.code(), Some(1));
+    let log = bench.get("store/latest/node-logs/n0.log");
+    assert_eq!(log.matches("made-up").count(), 1, "{log}");
+    assert!(
+        log.contains("GEM_HOME=") && log.contains("drwx------"),
+        "{log}"
+    );
+}
+
+#[test]
 fn a_backup_leaves_a_file_that_is_saved_in_its_target_meanwhile() {
     let bench = Bench::new();
     bench.prints("store --engine hash --dir live put a 1");

@@ -153,7 +153,7 @@ impl Accumulator {
         match self.kind {
             AggregateKind::Count => self.counts.resize(groups, 0),
             AggregateKind::Sum | AggregateKind::WideningSum | AggregateKind::Average => {
-                self.sums.resize(groups)
+                self.sums.resize(groups);
             }
             AggregateKind::Min | AggregateKind::Max => self.extremes.resize(groups, Value::Null),
             AggregateKind::Collect => self.lists.resize(groups, String::new()),
@@ -190,7 +190,7 @@ impl Accumulator {
                 }
             }
             (AggregateKind::Sum | AggregateKind::WideningSum | AggregateKind::Average, _) => {
-                self.sums.add_all(groups, values)
+                self.sums.add_all(groups, values);
             }
             (AggregateKind::Min, _) => self.keep_extremes(rows, values, Ordering::Less),
             (AggregateKind::Max, _) => self.keep_extremes(rows, values, Ordering::Greater),
