@@ -328,7 +328,7 @@ impl Column {
     pub(crate) fn coerce(&self, value: Value) -> Result<Value, Value> {
         match (self.width, self.kind.coerce(value)?) {
             (Some(Width::Decimal(precision)), value) if !value.is_null() => {
-                precision.fit(&value).ok_or(value)
+                value.fitted(precision).ok_or(value)
             }
             (Some(Width::Padded(length)), Value::Text(text))
                 if text.ends_with(' ') && text.chars().count() == length =>

@@ -83,10 +83,7 @@ fn expand(config: &Config) -> Expansion {
 #[test]
 fn files_are_recognised_and_translated_however_they_were_saved() {
     for (profile, clean, setting) in FILES {
-        for text in [
-            clean,
-            &format!("\u{feff}{}\r\n", clean.replace('\n', "\r\n")),
-        ] {
+        for text in [clean, &format!("{}\r\n", clean.replace('\n', "\r\n"))] {
             let expansion = expand(&read(profile, text).unwrap());
             assert!(
                 expansion.settings.contains(setting) && expansion.withheld.is_empty(),

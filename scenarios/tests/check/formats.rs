@@ -484,7 +484,7 @@ fn files_of_windows_are_read() {
     }
     let told = judged("h", &little[2..], "linearizable", Terms::default()).expect_err("no mark");
     assert!(
-        told.contains("UTF-16LE") && told.contains("save the file as UTF-8"),
+        told.starts_with("h:1:") && told.contains("save the file as UTF-8"),
         "{told}"
     );
 }

@@ -257,6 +257,8 @@ fn one_place_runs_many_worlds_at_once() {
             .into_iter()
             // These threads serve the processes of outside programs, and run no world.
             .filter(|source| !source.path.starts_with(PROCESSES))
+            // This one only waits for a signal.
+            .filter(|source| source.path != "tui/src/cli/signals.rs")
             .partition(|source| source.path == workers);
         have_no_word(&others, &threads);
         assert_eq!(

@@ -44,7 +44,7 @@ fn a_result_survives_parquet_and_the_footer_is_explained() {
     for (query, phrase) in [
         ("SELECT 1 AS a, 2 AS a", "two columns are called `a`"),
         ("SELECT 1; SELECT 2", "exactly one query"),
-        ("SELECT 9223372036854775807 + 2", "convert it with CAST"),
+        ("SELECT 9223372036854775807 + 2", "overflows"),
     ] {
         says(
             &bench.refuses(&["query", query, "--format", "parquet", "--out", "bad"]),

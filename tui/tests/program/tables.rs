@@ -95,6 +95,20 @@ fn a_first_row_of_values_is_not_taken_for_a_header() {
 }
 
 #[test]
+fn a_definition_that_fails_within_a_dump_undoes_only_itself() {
+    let bench = Bench::of(&["query", "--dir=d", "--format=csv"]);
+    let rows = Vec::from_iter((0..6_000).map(|id| format!("({id}, {})", id % 5_999))).join(",");
+    let dump = format!(
+        "CREATE TABLE t (id int, a int); INSERT INTO t VALUES {rows};
+         ALTER TABLE t ADD PRIMARY KEY (a); CREATE UNIQUE INDEX u ON t (a); CREATE INDEX i ON t (id);"
+    );
+    bench.put("dump.sql", &dump);
+    bench.prints("--dialect postgresql --file dump.sql");
+    let query = "SELECT count(*) AS n, min(id) AS id FROM t WHERE id >= 0";
+    assert_eq!(bench.prints(&[query]), "n,id\n6000,0\n");
+}
+
+#[test]
 fn a_dump_that_would_lose_rows_or_values_changes_nothing_unless_that_is_allowed() {
     for loss in [
         "CREATE TABLE eu.o (a int); CREATE TABLE us.o (a int); INSERT INTO us.o VALUES (1);",

@@ -8,7 +8,7 @@ use super::{Duplicates, Report, Sink, explain};
 use crate::batch::Batch;
 use crate::catalog::{Catalog, Table};
 use crate::plan::{Command, Plan, Query, Session};
-use crate::store::{Store, StoredRow};
+use crate::store::{OnFailure, Store, StoredRow};
 use crate::{Error, Options, Result, Step, Value, exec, views};
 
 /// Runs the steps of a procedure.
@@ -103,7 +103,7 @@ pub(super) fn run(store: &mut Store<'_>, command: Command, sink: &mut dyn Sink) 
             return run(store, last, sink);
         }
         Command::Begin => {
-            store.begin_block();
+            store.begin_block(OnFailure::UndoBlock);
             "began a transaction".to_owned()
         }
         Command::Commit => {

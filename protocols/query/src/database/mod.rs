@@ -12,7 +12,7 @@ use seedbed_sim::Disk;
 
 use crate::catalog::{Catalog, Table};
 use crate::encodings::{self, ColumnStorage};
-use crate::store::Store;
+use crate::store::{OnFailure, Store};
 use crate::{Cost, Error, Footprint, Options, Region, Result, Statement, Step, Value, sql, views};
 
 /// Tables on a disk. Each statement is atomic, and is durable when it returns. So is a block from
@@ -31,8 +31,6 @@ use crate::{Cost, Error, Footprint, Options, Region, Result, Statement, Step, Va
 /// ```
 pub struct Database<'d> {
     store: Store<'d>,
-    /// Whether the current block is that of a dump, which can go on after a failed statement.
-    is_loading_dump: bool,
 }
 
 /// Receives the result of a query as it is computed.
@@ -92,10 +90,7 @@ impl<'d> Database<'d> {
     /// [`Database::close`].
     pub fn open(disk: &'d mut dyn Disk, options: Options) -> Result<Self> {
         let store = Store::open(disk, options)?;
-        Ok(Self {
-            store,
-            is_loading_dump: false,
-        })
+        Ok(Self { store })
     }
 
     /// Returns the options.
@@ -183,9 +178,6 @@ impl<'d> Database<'d> {
             })
         });
         if result.is_err() {
-            if !self.is_loading_dump {
-                self.store.end_block();
-            }
             // If the disk fails here too, opening the database again undoes the statement.
             self.store.roll_back().ok();
         }
@@ -200,7 +192,6 @@ impl<'d> Database<'d> {
     /// Undoes the statements since `BEGIN`, for a caller that stops before their `COMMIT`.
     pub fn roll_back(&mut self) {
         if self.is_in_transaction() {
-            self.is_loading_dump = false;
             self.store.end_block();
             self.store.roll_back().ok();
         }
@@ -208,14 +199,7 @@ impl<'d> Database<'d> {
 
     /// Starts a block in which a statement that fails undoes only itself.
     pub(crate) fn begin_dump(&mut self) {
-        self.store.begin_block();
-        self.is_loading_dump = true;
-    }
-
-    /// Commits that block, if there is one.
-    pub(crate) fn commit_dump(&mut self) -> Result<()> {
-        self.is_loading_dump = false;
-        self.run_command(crate::plan::Command::Commit)
+        self.store.begin_block(OnFailure::UndoStatement);
     }
 
     /// Writes everything that the engines have deferred, such as dirty pages and memtables, and

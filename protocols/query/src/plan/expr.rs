@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 use std::{fmt, slice};
 
-use super::{Plan, Variable};
+use super::{Arithmetic, Plan, Variable};
 use crate::exec::library::Builtin;
 use crate::{Result, Type, Value};
 
@@ -19,6 +19,8 @@ pub(crate) enum Expr {
     IsNull(Box<Expr>),
     /// A comparison in the order of [`Value`], or NULL if an operand is NULL.
     Compare(Comparison, Box<[Expr; 2]>),
+    /// Integers give an integer, and decimals a decimal. An overflow is an error. Division by zero
+    /// gives NULL.
     Arithmetic(Arithmetic, Box<[Expr; 2]>),
     /// Whether the first expression equals one of the others.
     In(Box<Expr>, Vec<Expr>),
@@ -37,17 +39,6 @@ pub(crate) enum Comparison {
     LessOrEqual,
     Greater,
     GreaterOrEqual,
-}
-
-/// An arithmetic operator. Integers give an integer, and decimals a decimal. An overflow is an
-/// error. Division by zero gives NULL.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Arithmetic {
-    Add,
-    Subtract,
-    Multiply,
-    Divide,
-    Remainder,
 }
 
 /// A scalar function. Arguments and results follow SQLite's function of the same name.

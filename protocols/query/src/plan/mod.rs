@@ -18,9 +18,9 @@ use std::sync::Arc;
 
 pub(crate) use command::{Command, Procedure, Session};
 pub(crate) use expr::{
-    Aggregate, AggregateKind, Arithmetic, Comparison, Custom, Expr, Function, Subquery,
-    SubqueryKind,
+    Aggregate, AggregateKind, Comparison, Custom, Expr, Function, Subquery, SubqueryKind,
 };
+pub(crate) use seedbed_scalars::Arithmetic;
 
 pub(crate) use walk::References;
 pub(crate) use window::{Edge, Window, WindowCall, WindowKind};

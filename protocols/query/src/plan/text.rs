@@ -156,15 +156,3 @@ impl Comparison {
         }
     }
 }
-
-impl Arithmetic {
-    pub(crate) fn symbol(self) -> &'static str {
-        match self {
-            Self::Add => " + ",
-            Self::Subtract => " - ",
-            Self::Multiply => " * ",
-            Self::Divide => " / ",
-            Self::Remainder => " % ",
-        }
-    }
-}

@@ -84,8 +84,7 @@ pub(crate) struct Store<'d> {
     metadata: Metadata,
     /// The metadata before the current statement, if the statement has changed it.
     committed: Option<Metadata>,
-    /// The metadata before the current block of statements, if there is one.
-    before_block: Option<Metadata>,
+    block: Option<Block>,
     /// The last identifier given to a table, an index or a view.
     last_id: u32,
     /// The writers of the tables that the statement is changing, by their identifiers.
@@ -94,6 +93,22 @@ pub(crate) struct Store<'d> {
     unchecked: Vec<constraints::References>,
     /// What the statement wrote in earlier commits. Only `VACUUM` commits more than once.
     written: Vec<(Region, u64)>,
+}
+
+/// Statements that take effect together.
+struct Block {
+    /// The metadata before the first of them.
+    before: Metadata,
+    on_failure: OnFailure,
+}
+
+/// What a statement undoes if it fails within a block.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum OnFailure {
+    /// The whole block, which then ends.
+    UndoBlock,
+    /// Only itself. This costs an undo record for each statement.
+    UndoStatement,
 }
 
 /// A scan in progress. Its table must not change while it is in use, but other tables may.
@@ -131,7 +146,7 @@ impl<'d> Store<'d> {
             last_id: metadata.last_id(),
             metadata,
             committed: None,
-            before_block: None,
+            block: None,
             writers: BTreeMap::new(),
             unchecked: Vec::new(),
             written: Vec::new(),
@@ -240,10 +255,10 @@ impl<'d> Store<'d> {
     pub(crate) fn commit(&mut self) -> Result<Vec<(Region, u64)>> {
         self.finish_statement()?;
         self.save_counts()?;
-        let spaces = if self.is_in_block() {
-            self.kv.keep()?
-        } else {
-            self.kv.commit()?
+        let spaces = match self.block.as_ref().map(|block| block.on_failure) {
+            None => self.kv.commit()?,
+            Some(OnFailure::UndoStatement) => self.kv.keep()?,
+            Some(OnFailure::UndoBlock) => Vec::new(),
         };
         self.committed = None;
         let mut written = std::mem::take(&mut self.written);
@@ -251,8 +266,12 @@ impl<'d> Store<'d> {
         Ok(written)
     }
 
-    /// Discards the current statement's changes, including those to the catalog.
+    /// Discards the current statement's changes, including those to the catalog, and those of its
+    /// block if that is what a failure undoes.
     pub(crate) fn roll_back(&mut self) -> Result<()> {
+        if matches!(&self.block, Some(block) if block.on_failure == OnFailure::UndoBlock) {
+            self.end_block();
+        }
         self.writers.clear();
         self.unchecked.clear();
         self.written.clear();
@@ -263,18 +282,19 @@ impl<'d> Store<'d> {
     }
 
     pub(crate) fn is_in_block(&self) -> bool {
-        self.before_block.is_some()
+        self.block.is_some()
     }
 
     /// Starts a block of statements that take effect together, unless one has started.
-    pub(crate) fn begin_block(&mut self) {
-        (self.before_block).get_or_insert_with(|| self.metadata.clone());
+    pub(crate) fn begin_block(&mut self, on_failure: OnFailure) {
+        let before = self.metadata.clone();
+        self.block.get_or_insert(Block { before, on_failure });
     }
 
     /// Makes the block part of the current statement, so that both are committed or rolled back.
     pub(crate) fn end_block(&mut self) {
-        if let Some(before) = self.before_block.take() {
-            self.committed = Some(before);
+        if let Some(block) = self.block.take() {
+            self.committed = Some(block.before);
             self.kv.forget_kept();
         }
     }

@@ -1,8 +1,5 @@
 //! Values and their types.
 
-mod decimal;
-mod interval;
-mod moment;
 mod types;
 
 use std::cmp::Ordering;
@@ -10,11 +7,12 @@ use std::fmt;
 use std::mem::discriminant;
 use std::sync::Arc;
 
-pub use decimal::Decimal;
-pub(crate) use decimal::{Precision, Rounding};
-pub use interval::Interval;
-pub(crate) use interval::{DAY, HOUR, MINUTE, SECOND};
-pub(crate) use moment::{Moment, month_named, parse_time, time_of_day};
+use seedbed_scalars::clock;
+
+pub(crate) use seedbed_scalars::{
+    DAY, HOUR, MINUTE, Moment, Precision, Rounding, SECOND, month_named, parse_time,
+};
+pub use seedbed_scalars::{Decimal, Interval};
 pub use types::Type;
 
 /// A value in a row.
@@ -68,6 +66,26 @@ impl Value {
     pub(crate) fn finite(number: f64) -> Option<Self> {
         // Adding zero turns -0.0 into 0.0.
         number.is_finite().then_some(Self::Real(number + 0.0))
+    }
+
+    /// Creates a `DATE`. Dates and times are text in one fixed form each, which sorts in the order
+    /// of time.
+    pub(crate) fn date(moment: Moment) -> Self {
+        Self::text(&moment.date.to_string())
+    }
+
+    pub(crate) fn timestamp(moment: Moment) -> Self {
+        Self::text(&format!("{} {}", moment.date, clock(moment.micros as u64)))
+    }
+
+    /// Creates the `TIME` that is some microseconds after a midnight.
+    pub(crate) fn time_of_day(micros: i64) -> Self {
+        Self::text(&clock(micros.rem_euclid(DAY) as u64))
+    }
+
+    /// Rounds a number to a `DECIMAL`. Returns `None` if it then has too many digits.
+    pub(crate) fn fitted(&self, precision: Precision) -> Option<Self> {
+        precision.fit(self.as_decimal()?).map(Self::Decimal)
     }
 
     /// Creates a JSON value, or returns `None` if `text` is not valid JSON. The order of fields and

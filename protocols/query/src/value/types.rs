@@ -1,8 +1,6 @@
 //! The types of columns, and the conversions between values.
 
-use super::decimal::Rounding;
-use super::moment::{self, Moment};
-use super::{Decimal, Interval, Value};
+use super::{Decimal, Interval, Moment, Rounding, Value};
 
 /// The type of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,9 +145,9 @@ impl Type {
                 .as_text()
                 .map_or(Some(value.clone()), Value::parse_exact_number);
             let converted = match self {
-                Self::Date => moment().map(Moment::to_date),
+                Self::Date => moment().map(Value::date),
                 Self::Time if value.as_text().is_some_and(|it| it.contains(':')) => {
-                    moment().map(|it| moment::time_of_day(it.micros))
+                    moment().map(|it| Value::time_of_day(it.micros))
                 }
                 Self::Boolean => number.and_then(|it| Some(Value::Boolean(it.as_real()? != 0.0))),
                 Self::Integer => number
@@ -179,9 +177,9 @@ impl Type {
             Self::Decimal => Decimal::parse(text).map(Value::Decimal),
             Self::Date => Moment::parse(text)
                 .filter(|it| it.micros == 0)
-                .map(Moment::to_date),
-            Self::Timestamp => Moment::parse(text).map(Moment::to_timestamp),
-            Self::Time => moment::parse_time(text).map(moment::time_of_day),
+                .map(Value::date),
+            Self::Timestamp => Moment::parse(text).map(Value::timestamp),
+            Self::Time => super::parse_time(text).map(Value::time_of_day),
             Self::Interval => Interval::parse(text).map(Value::Interval),
             Self::Blob => blob(text),
             _ => self.coerce(Value::parse_exact_number(text)?).ok(),

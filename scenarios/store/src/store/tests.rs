@@ -234,7 +234,7 @@ fn a_bad_line_of_csv_is_told_with_its_place_and_what_was_expected() {
         ),
         (
             "key,value\n00,11\n\n00,11,22\n",
-            "4:7: this row has 3 values; expected 2, as in the header".to_owned(),
+            "4:7: this row has 3 values; expected 2, as in the header; a value that contains a comma needs double quotes".to_owned(),
         ),
         (
             "key,value\r\n00\r\n",

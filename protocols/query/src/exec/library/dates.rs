@@ -3,7 +3,7 @@
 use super::numbers::real;
 use super::{Body, Builtin, cast, integer, mismatch};
 use crate::exec::functions::text;
-use crate::value::{DAY, HOUR, MINUTE, Moment, SECOND, parse_time, time_of_day};
+use crate::value::{DAY, HOUR, MINUTE, Moment, SECOND, parse_time};
 use crate::{Decimal, Error, Interval, Result, Type, Value};
 
 pub(super) static NAMED: &[Builtin] = &[
@@ -13,7 +13,7 @@ pub(super) static NAMED: &[Builtin] = &[
     Builtin::new("make_date", [3, 3], Type::Date, |it| {
         let day = Moment::of_day(integer(&it[0])?, integer(&it[1])?, integer(&it[2])?);
         let missing = || Error::new(format!("there is no day {}-{}-{}", it[0], it[1], it[2]));
-        day.map(Moment::to_date).ok_or_else(missing)
+        day.map(Value::date).ok_or_else(missing)
     }),
     Builtin::new("julianday", [1, 1], Type::Real, |it| {
         Ok(Value::real(
@@ -92,16 +92,16 @@ fn signed<const SIGN: i8>(value: &Value) -> Result<Interval> {
 
 fn add_days<const SIGN: i8>(arguments: &[Value]) -> Result<Value> {
     let micros = i128::from(integer(&arguments[1])?) * i128::from(SIGN) * i128::from(DAY);
-    in_range(Moment::of_epoch(moment(&arguments[0])?.epoch() + micros)).map(Moment::to_date)
+    in_range(Moment::of_epoch(moment(&arguments[0])?.epoch() + micros)).map(Value::date)
 }
 
 fn shift<const SIGN: i8>(arguments: &[Value]) -> Result<Value> {
-    in_range(moment(&arguments[0])?.plus(signed::<SIGN>(&arguments[1])?)).map(Moment::to_timestamp)
+    in_range(moment(&arguments[0])?.plus(signed::<SIGN>(&arguments[1])?)).map(Value::timestamp)
 }
 
 fn shift_time<const SIGN: i8>(arguments: &[Value]) -> Result<Value> {
     let [time, shift] = [interval(&arguments[0])?, signed::<SIGN>(&arguments[1])?];
-    Ok(time_of_day(time.micros % DAY + shift.micros % DAY))
+    Ok(Value::time_of_day(time.micros % DAY + shift.micros % DAY))
 }
 
 fn add_intervals<const SIGN: i8>(arguments: &[Value]) -> Result<Value> {
@@ -221,5 +221,5 @@ fn truncate(arguments: &[Value]) -> Result<Value> {
             );
         }
     };
-    in_range(truncated).map(Moment::to_timestamp)
+    in_range(truncated).map(Value::timestamp)
 }

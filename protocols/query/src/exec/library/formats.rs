@@ -15,17 +15,17 @@ pub(super) static NAMED: &[Builtin] = &[
         Ok(Value::text(&written))
     }),
     Builtin::new("to_date", [2, 2], Type::Date, |it| {
-        read(it).map(Moment::to_date)
+        read(it).map(Value::date)
     }),
     Builtin::new("to_timestamp", [1, 2], Type::Timestamp, |it| {
         if it.len() == 2 {
-            return read(it).map(Moment::to_timestamp);
+            return read(it).map(Value::timestamp);
         }
         let seconds = cast(Type::Decimal, &it[0])?.as_decimal();
         let micros = seconds
             .and_then(|it| it.round(6, Rounding::Nearest))
             .map(Decimal::units);
-        in_range(micros.and_then(Moment::of_epoch)).map(Moment::to_timestamp)
+        in_range(micros.and_then(Moment::of_epoch)).map(Value::timestamp)
     }),
 ];
 

@@ -10,7 +10,6 @@ use super::numbers::real;
 use super::{Builtin, integer};
 use crate::exec::functions::{check_length, overflow, text};
 use crate::exec::{RunningSum, json};
-use crate::value::Moment;
 use crate::{Error, Interval, Result, Type, Value};
 
 /// The maximum length of a series.
@@ -101,7 +100,7 @@ pub(crate) static INTEGER_SERIES: Builtin = Builtin::new("series", [3, 3], Type:
 pub(crate) static TIMESTAMP_SERIES: Builtin = Builtin::new("series", [3, 3], Type::Json, |it| {
     let (start, end, step) = (moment(&it[0])?, moment(&it[1])?, interval(&it[2])?);
     let all = std::iter::successors(Some(start), |it| it.plus(step));
-    series(all, end, step.length().cmp(&0), Moment::to_timestamp)
+    series(all, end, step.length().cmp(&0), Value::timestamp)
 });
 
 fn series<T: Ord + Copy>(

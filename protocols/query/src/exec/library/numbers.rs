@@ -49,7 +49,7 @@ pub(crate) static NUMBER_OR_TEXT: Builtin =
 pub(crate) static FIT: Builtin = Builtin::new("fit", [3, 3], Type::Decimal, |it| {
     let (digits, scale) = (integer(&it[1])? as u16, integer(&it[2])? as u16);
     let precision = Precision { digits, scale };
-    precision.fit(&it[0]).ok_or_else(|| {
+    it[0].fitted(precision).ok_or_else(|| {
         let error = Error::new(format!("{} does not fit {precision}", it[0].shown()));
         error.expected(precision.description())
     })

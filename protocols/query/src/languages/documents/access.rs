@@ -278,7 +278,7 @@ impl Key {
             // The spellings of a date share only the day, which an offset from UTC may shift.
             Test::CompareDate(comparison, date) => {
                 let day = |hours: i64| Moment::of_epoch(date.epoch() + i128::from(hours * HOUR));
-                let start = compare(GreaterOrEqual, day(-16)?.to_date());
+                let start = compare(GreaterOrEqual, Value::date(day(-16)?));
                 let end = compare(Less, Value::text(&format!("{}~", day(16)?.date)));
                 Some(match comparison {
                     Equal => Expr::And(vec![start, end]),

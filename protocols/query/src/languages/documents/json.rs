@@ -263,13 +263,13 @@ pub(super) fn moment(value: &Value) -> Option<Moment> {
 
 /// Writes a date as `1995-12-25T12:34:56.000Z`.
 pub(super) fn date(moment: Moment) -> Value {
-    let text = dates::format("%FT%H:%M:%fZ", &moment.to_timestamp().to_string());
+    let text = dates::format("%FT%H:%M:%fZ", &Value::timestamp(moment).to_string());
     Value::text(&text.expect("a timestamp can be formatted"))
 }
 
 /// Returns the part of a date that a pattern of `strftime` selects.
 pub(super) fn date_part(value: &Value, pattern: &str) -> Option<i64> {
-    let timestamp = moment(value)?.to_timestamp();
+    let timestamp = Value::timestamp(moment(value)?);
     dates::format(pattern, timestamp.as_text()?)?.parse().ok()
 }
 

@@ -226,7 +226,7 @@ impl Loader<'_, '_> {
                 None => break,
             }
         }
-        let committed = self.database.commit_dump();
+        let committed = self.database.run_command(crate::plan::Command::Commit);
         committed.map_err(|error| self.reader.locate(error).into())
     }
 

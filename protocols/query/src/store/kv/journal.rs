@@ -16,8 +16,8 @@
 //! commit. The last batch of a spilled statement declares its undo records garbage, and that
 //! commits it.
 //!
-//! A *block* of statements is one large statement. Each of them spills when it ends, so one that
-//! fails is undone by the undo records after those of its predecessor.
+//! A *block* of statements is one large statement. If each of them spills when it ends, one that
+//! fails can be undone alone, by the undo records after those of its predecessor.
 
 use std::mem;
 use std::ops::Range;

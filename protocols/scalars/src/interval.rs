@@ -3,18 +3,25 @@
 use std::cmp::Ordering;
 use std::fmt;
 
-pub(crate) const SECOND: i64 = 1_000_000;
-pub(crate) const MINUTE: i64 = 60 * SECOND;
-pub(crate) const HOUR: i64 = 60 * MINUTE;
-pub(crate) const DAY: i64 = 24 * HOUR;
+/// The microseconds in a second.
+pub const SECOND: i64 = 1_000_000;
+/// The microseconds in a minute.
+pub const MINUTE: i64 = 60 * SECOND;
+/// The microseconds in an hour.
+pub const HOUR: i64 = 60 * MINUTE;
+/// The microseconds in a day.
+pub const DAY: i64 = 24 * HOUR;
 
 /// A span of months, days and microseconds. The parts stay separate, because months differ in
 /// length. For comparisons, a month has 30 days.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Interval {
-    pub(crate) months: i32,
-    pub(crate) days: i32,
-    pub(crate) micros: i64,
+    /// The whole months.
+    pub months: i32,
+    /// The whole days.
+    pub days: i32,
+    /// The microseconds, which may exceed a day.
+    pub micros: i64,
 }
 
 /// The singular names of each unit, and its length.
@@ -99,18 +106,19 @@ impl Interval {
     }
 
     /// Returns an interval of days and less than a day.
-    pub(crate) fn of_micros(micros: i128) -> Option<Self> {
+    pub fn of_micros(micros: i128) -> Option<Self> {
         let days = (micros / i128::from(DAY)).try_into().ok()?;
         Some(Self::new(0, days, (micros % i128::from(DAY)) as i64))
     }
 
     /// Returns the length in microseconds by which intervals are compared.
-    pub(crate) fn length(self) -> i128 {
+    pub fn length(self) -> i128 {
         let days = 30 * i128::from(self.months) + i128::from(self.days);
         days * i128::from(DAY) + i128::from(self.micros)
     }
 
-    pub(crate) fn plus(self, other: Self) -> Option<Self> {
+    /// Adds each part.
+    pub fn plus(self, other: Self) -> Option<Self> {
         Some(Self {
             months: self.months.checked_add(other.months)?,
             days: self.days.checked_add(other.days)?,
@@ -118,7 +126,8 @@ impl Interval {
         })
     }
 
-    pub(crate) fn negated(self) -> Option<Self> {
+    /// Negates each part.
+    pub fn negated(self) -> Option<Self> {
         Some(Self {
             months: self.months.checked_neg()?,
             days: self.days.checked_neg()?,
@@ -127,7 +136,7 @@ impl Interval {
     }
 
     /// Multiplies or divides each part. A fraction of a month or of a day moves to the next part.
-    pub(crate) fn scaled(self, scale: impl Fn(f64) -> f64) -> Option<Self> {
+    pub fn scaled(self, scale: impl Fn(f64) -> f64) -> Option<Self> {
         let to_micros = |amount: f64| (amount * 1e6).round_ties_even() / 1e6;
         let (months, days) = (scale(self.months.into()), scale(self.days.into()));
         let spilt_days = to_micros(months.fract() * 30.0);
@@ -146,7 +155,7 @@ fn take(text: &str, test: fn(char) -> bool) -> (&str, &str) {
 }
 
 /// Writes microseconds as `hh:mm:ss`, with a fraction if there is one.
-pub(super) fn clock(micros: u64) -> String {
+pub fn clock(micros: u64) -> String {
     let (seconds, fraction) = (micros / 1_000_000, micros % 1_000_000);
     let (hours, minutes, seconds) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
     let fraction = format!(".{fraction:06}");

@@ -1,19 +1,19 @@
 //! Dates, timestamps and times of day.
 //!
-//! Their values are text in one fixed form each, which sorts in the order of time. Only spellings
-//! with one possible meaning are read, so `3/1/2024` is not. A time with an offset becomes UTC.
+//! Only spellings with one possible meaning are read, so `3/1/2024` is not. A time with an offset
+//! becomes UTC.
 
 use time::{Date, Month};
 
-use super::interval::{DAY, HOUR, MINUTE, SECOND, clock};
-use super::{Interval, Value};
+use crate::interval::{DAY, HOUR, Interval, MINUTE, SECOND};
 
 /// A date and a time of day, in the years 0 to 9999 of the Gregorian calendar.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Moment {
-    pub(crate) date: Date,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Moment {
+    /// The day.
+    pub date: Date,
     /// The microseconds since midnight.
-    pub(crate) micros: i64,
+    pub micros: i64,
 }
 
 /// The Julian day of 1 January 1970.
@@ -24,7 +24,7 @@ struct Scanner<'a>(&'a str);
 
 impl Moment {
     /// Returns the start of a day, if it exists.
-    pub(crate) fn of_day(year: i64, month: i64, day: i64) -> Option<Self> {
+    pub fn of_day(year: i64, month: i64, day: i64) -> Option<Self> {
         let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
         let year = u16::try_from(year).ok()?.into();
         let date = Date::from_calendar_date(year, month, day.try_into().ok()?).ok()?;
@@ -32,7 +32,7 @@ impl Moment {
     }
 
     /// Returns the moment that is some microseconds after the start of 1970.
-    pub(crate) fn of_epoch(micros: i128) -> Option<Self> {
+    pub fn of_epoch(micros: i128) -> Option<Self> {
         let day = micros.div_euclid(DAY.into()) + i128::from(EPOCH_DAY);
         let date = Date::from_julian_day(day.try_into().ok()?).ok()?;
         let micros = micros.rem_euclid(DAY.into()) as i64;
@@ -40,13 +40,13 @@ impl Moment {
     }
 
     /// Returns the microseconds since the start of 1970.
-    pub(crate) fn epoch(self) -> i128 {
+    pub fn epoch(self) -> i128 {
         let days = self.date.to_julian_day() - EPOCH_DAY;
         i128::from(days) * i128::from(DAY) + i128::from(self.micros)
     }
 
     /// Parses a date, which may be followed by a time and then by an offset.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let mut scanner = Scanner(text.trim());
         let day = scanner.date()?;
         if scanner.0.is_empty() {
@@ -58,7 +58,7 @@ impl Moment {
     }
 
     /// Adds the months, keeping the day within its month, and then the rest.
-    pub(crate) fn plus(self, interval: Interval) -> Option<Self> {
+    pub fn plus(self, interval: Interval) -> Option<Self> {
         let (year, month, day) = self.date.to_calendar_date();
         let months = i64::from(year) * 12 + month as i64 - 1 + i64::from(interval.months);
         let first = Self::of_day(months.div_euclid(12), months.rem_euclid(12) + 1, 1)?;
@@ -67,35 +67,22 @@ impl Moment {
         Self::of_epoch(first.epoch() + days * i128::from(DAY) + micros)
     }
 
-    pub(crate) fn month_length(self) -> u8 {
+    /// Returns the number of days in this month.
+    pub fn month_length(self) -> u8 {
         self.date.month().length(self.date.year())
-    }
-
-    /// Returns the value of the type `DATE` for this moment's day.
-    pub(crate) fn to_date(self) -> Value {
-        Value::text(&self.date.to_string())
-    }
-
-    pub(crate) fn to_timestamp(self) -> Value {
-        Value::text(&format!("{} {}", self.date, clock(self.micros as u64)))
     }
 }
 
 /// Parses a time of day, and returns its microseconds since midnight.
-pub(crate) fn parse_time(text: &str) -> Option<i64> {
+pub fn parse_time(text: &str) -> Option<i64> {
     let mut scanner = Scanner(text.trim());
     scanner
         .time()
         .filter(|&it| it < DAY && scanner.0.is_empty())
 }
 
-/// Returns the value of the type `TIME` that is some microseconds after a midnight.
-pub(crate) fn time_of_day(micros: i64) -> Value {
-    Value::text(&clock(micros.rem_euclid(DAY) as u64))
-}
-
 /// Returns the number of the month that has an English name, or its first three letters.
-pub(crate) fn month_named(name: &str) -> Option<i64> {
+pub fn month_named(name: &str) -> Option<i64> {
     (1..=12).find(|&number| {
         let full = Month::January.nth_next(number as u8 - 1).to_string();
         full.eq_ignore_ascii_case(name) || full[..3].eq_ignore_ascii_case(name)

@@ -5,28 +5,58 @@ use std::fmt;
 
 use rust_decimal::RoundingStrategy;
 
-use super::Value;
-use crate::plan::Arithmetic;
-
 /// A decimal number, which remembers how many digits follow its point. `1.5` equals `1.50`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Decimal(rust_decimal::Decimal);
 
+/// An arithmetic operator.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Arithmetic {
+    /// `+`
+    Add,
+    /// `-`
+    Subtract,
+    /// `*`
+    Multiply,
+    /// `/`
+    Divide,
+    /// `%`
+    Remainder,
+}
+
 /// The direction in which a number loses digits.
-#[derive(Clone, Copy)]
-pub(crate) enum Rounding {
+#[derive(Clone, Copy, Debug)]
+pub enum Rounding {
     /// To the nearest number, and halves away from zero.
     Nearest,
+    /// Towards negative infinity.
     Down,
+    /// Towards positive infinity.
     Up,
+    /// By dropping them.
     TowardsZero,
 }
 
 /// The limits of `DECIMAL(digits, scale)`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Precision {
-    pub(crate) digits: u16,
-    pub(crate) scale: u16,
+pub struct Precision {
+    /// The number of digits in all.
+    pub digits: u16,
+    /// The number of digits after the point.
+    pub scale: u16,
+}
+
+impl Arithmetic {
+    /// Returns the operator as it is written, between spaces.
+    pub fn symbol(self) -> &'static str {
+        match self {
+            Self::Add => " + ",
+            Self::Subtract => " - ",
+            Self::Multiply => " * ",
+            Self::Divide => " / ",
+            Self::Remainder => " % ",
+        }
+    }
 }
 
 impl Decimal {
@@ -34,6 +64,7 @@ impl Decimal {
     pub const DIGITS: u32 = 28;
 
     /// Returns `units` / 10^`scale`, or `None` if that has too many digits.
+    #[inline]
     pub fn new(units: i128, scale: u32) -> Option<Self> {
         let number = rust_decimal::Decimal::try_from_i128_with_scale(units, scale);
         number.ok().map(Self)
@@ -58,11 +89,13 @@ impl Decimal {
     }
 
     /// Returns the unscaled value: 1250 for `12.50`.
+    #[inline]
     pub fn units(self) -> i128 {
         self.0.mantissa()
     }
 
     /// Returns the number of digits after the point.
+    #[inline]
     pub fn scale(self) -> u32 {
         self.0.scale()
     }
@@ -79,7 +112,7 @@ impl Decimal {
 
     /// Converts a real number: exactly if it is whole, and otherwise to the shortest decimal that
     /// rounds to it. Returns `None` if that has too many digits.
-    pub(crate) fn of_real(real: f64) -> Option<Self> {
+    pub fn of_real(real: f64) -> Option<Self> {
         if real.fract() == 0.0 {
             Self::new(real as i128, 0)
         } else {
@@ -88,11 +121,13 @@ impl Decimal {
     }
 
     /// Returns the digits with which a real number is written, up to 28 after the point.
-    pub(crate) fn near_real(real: f64) -> Option<Self> {
+    pub fn near_real(real: f64) -> Option<Self> {
         Self::parse(&format!("{real:e}")).or_else(|| Self::parse(&format!("{real:.28}")))
     }
 
-    pub(crate) fn as_integer(self) -> Option<i64> {
+    /// Returns the number if it is whole and fits in 64 bits.
+    #[inline]
+    pub fn as_integer(self) -> Option<i64> {
         let (units, unit) = (self.units(), 10_i128.pow(self.scale()));
         if unit == 1 {
             return units.try_into().ok();
@@ -101,20 +136,20 @@ impl Decimal {
     }
 
     /// Compares with the number that [`Decimal::of_real`] describes.
-    pub(crate) fn compare_with_real(self, real: f64) -> Ordering {
+    pub fn compare_with_real(self, real: f64) -> Ordering {
         // Rounding keeps the order. If this number rounds to `real`, then `real` has few digits.
         let exactly = || Self::of_real(real).map_or(0.0_f64.total_cmp(&real), |it| self.cmp(&it));
         self.to_real().total_cmp(&(real + 0.0)).then_with(exactly)
     }
 
     /// Returns the same number without zeros at the end of its fraction.
-    pub(crate) fn trimmed(self) -> Self {
+    pub fn trimmed(self) -> Self {
         Self(self.0.normalize())
     }
 
     /// Rounds to some digits after the point, or before it if `digits` is negative, and pads with
     /// as many zeros as fit. Returns `None` if the result is too large.
-    pub(crate) fn round(self, digits: i64, rounding: Rounding) -> Option<Self> {
+    pub fn round(self, digits: i64, rounding: Rounding) -> Option<Self> {
         let strategy = match rounding {
             Rounding::Nearest => RoundingStrategy::MidpointAwayFromZero,
             Rounding::Down => RoundingStrategy::ToNegativeInfinity,
@@ -134,7 +169,7 @@ impl Decimal {
     }
 
     /// Calculates with the scales of PostgreSQL. Returns `None` on overflow and on division by zero.
-    pub(crate) fn calculate(self, operator: Arithmetic, other: Self) -> Option<Self> {
+    pub fn calculate(self, operator: Arithmetic, other: Self) -> Option<Self> {
         let (a, b, scale) = (self.0, other.0, self.scale().max(other.scale()));
         match operator {
             Arithmetic::Add => Self::padded(a.checked_add(b)?, scale),
@@ -180,21 +215,19 @@ impl Decimal {
 
 impl Precision {
     /// Rounds a number to the scale. Returns `None` if it then has too many digits.
-    pub(crate) fn fit(self, number: &Value) -> Option<Value> {
-        let rounded = number
-            .as_decimal()?
-            .round(self.scale.into(), Rounding::Nearest)?;
+    pub fn fit(self, number: Decimal) -> Option<Decimal> {
+        let rounded = number.round(self.scale.into(), Rounding::Nearest)?;
         let length = rounded
             .units()
             .unsigned_abs()
             .checked_ilog10()
             .map_or(0, |it| it + 1);
         let fits = length + u32::from(self.scale) <= u32::from(self.digits) + rounded.scale();
-        (fits || length == 0).then_some(Value::Decimal(rounded))
+        (fits || length == 0).then_some(rounded)
     }
 
     /// Describes the numbers that fit, as a noun phrase.
-    pub(crate) fn description(self) -> String {
+    pub fn description(self) -> String {
         let whole = self.digits.saturating_sub(self.scale);
         format!("a number with at most {whole} digits before the point")
     }
@@ -207,6 +240,7 @@ impl fmt::Display for Precision {
 }
 
 impl From<i64> for Decimal {
+    #[inline]
     fn from(integer: i64) -> Self {
         Self(integer.into())
     }
