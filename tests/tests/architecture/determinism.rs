@@ -173,7 +173,7 @@ fn no_dependency_brings_in_what_is_banned() {
     ];
     for crate_name in portable_crates() {
         for dependency in dependencies(crate_name) {
-            if (crate_name, dependency.as_str()) == ("protocols/query", "time") {
+            if (crate_name, dependency.as_str()) == ("protocols/scalars", "time") {
                 // Queries use this crate's calendar, and none of its functions that read a clock.
                 let clocks = [
                     "now_utc",
