@@ -31,6 +31,8 @@ enum View {
 struct Case {
     files: Vec<(&'static str, String)>,
     setup: Vec<String>,
+    /// A file that is removed after the set-up.
+    lost: Option<&'static str>,
     command: String,
     target: View,
     source: Option<View>,
@@ -87,6 +89,7 @@ impl Case {
         Self {
             files: Vec::new(),
             setup: Vec::new(),
+            lost: None,
             command: command.to_owned(),
             target,
             source: None,
@@ -116,6 +119,9 @@ impl Case {
             .for_each(|(name, text)| bench.put(name, text));
         for command in &self.setup {
             bench.prints(&words(command));
+        }
+        if let Some(name) = self.lost {
+            fs::remove_file(bench.path(name)).unwrap();
         }
         bench
     }
@@ -148,7 +154,7 @@ impl Case {
         let (before, complete) = (self.target.state(&start), self.target.state(&finished));
         let source = self.source.map(|view| view.state(&start));
         assert!(
-            complete != before && complete != State::Refused,
+            (complete != before || self.command.ends_with("compact")) && complete != State::Refused,
             "{}",
             self.command
         );
@@ -240,6 +246,27 @@ fn a_store_is_complete_absent_or_refused() {
         ]);
     }
     interrupt_all("store", &cases);
+}
+
+#[test]
+#[ignore = "needs strace; .ci/slow runs it"]
+fn a_compaction_or_a_repair_keeps_every_row() {
+    let rows = View::Answer("live", "store --dir live scan");
+    let mut cases = Vec::new();
+    for engine in ["hash", "lsm", "btree", "cow"] {
+        let case = |command: &str| {
+            Case::new(&format!("store --dir live {command}"), rows)
+                .after(&format!("store --dir live --engine {engine} put a 1"))
+                .after("store --dir live put a 2")
+        };
+        // A compaction may not be refused, so the rows count as its source.
+        cases.push(case("compact").from(rows));
+        cases.push(Case {
+            lost: Some("live/STORE"),
+            ..case("--salvage count")
+        });
+    }
+    interrupt_all("upkeep", &cases);
 }
 
 #[test]

@@ -174,7 +174,8 @@ fn what_cannot_be_kept_on_write_is_refused_by_name() {
 fn change() -> impl Strategy<Value = String> {
     let small = "([0-2]|[0-2]|NULL)";
     let quantity = "(-?[0-3]|NULL|9007199254740993)";
-    let price = "(-?0\\.[137]|-?1e20|1e308|5e-324|3|NULL)";
+    // The largest price is added at another scale, but no sum overflows.
+    let price = "(-?0\\.[137]|-?1e20|1e289|5e-324|3|NULL)";
     let sale = format!("\\({small}, {small}, {quantity}, {price}\\)");
     let product = format!("\\({small}, ('a'|'1'|'2\\.5'|NULL)\\)");
     let statements = [
