@@ -1,9 +1,9 @@
 //! The table of anomalies by isolation level. Each cell is a run of a catalog scenario.
 
-use seedbed_scenarios::bounds::{self, Subject};
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::edit;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_checkers::bounds::{self, Subject};
+use seedbed_model::catalog;
+use seedbed_model::file::edit;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 /// The anomalies, each with a scenario in which it is the only way to violate serializability.

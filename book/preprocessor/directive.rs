@@ -1,12 +1,12 @@
 //! The directives that a chapter can contain, and their syntax.
 
 use seedbed::cli::arguments::parse_size;
-use seedbed::layout::Size;
-use seedbed::theme::Theme;
-use seedbed_scenarios::compare::Setting;
-use seedbed_scenarios::draw::{Around, Frame};
-use seedbed_scenarios::sweep::Seeds;
+use seedbed_explain::sweep::Seeds;
+use seedbed_lab::layout::Size;
+use seedbed_lab::theme::Theme;
 use seedbed_sim::Instant;
+use seedbed_tools::compare::Setting;
+use seedbed_tools::draw::{Around, Frame};
 
 /// A directive on one line of a chapter.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use crate::directive::{
 };
 use crate::{query, warehouse};
 use seedbed::cli::course;
-use seedbed_scenarios::file::reference;
+use seedbed_model::file::reference;
 use std::fmt;
 
 /// The note below an excerpt that omits its run's failing exit status.

@@ -1,11 +1,11 @@
 //! The HTML for the lab in a page. A live lab consists of a recorded picture and the link from which
 //! `lab.js` starts it. A screenshot is only a picture.
 
-use seedbed::text::explore_command;
-use seedbed::theme::Theme;
-use seedbed::web::{Link, Screen};
 use seedbed_book_lab::Module;
-use seedbed_scenarios::visible::markup;
+use seedbed_lab::text::explore_command;
+use seedbed_lab::theme::Theme;
+use seedbed_lab::web::{Link, Screen};
+use seedbed_text::visible::markup;
 
 /// Returns the lab's HTML as a single block without blank lines, which would end the block in
 /// Markdown.

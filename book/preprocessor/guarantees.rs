@@ -3,10 +3,10 @@
 use std::fmt::Write as _;
 
 use crate::directive::{Change, Guarantees};
-use seedbed_scenarios::checkers::{self, Question, Setting, Terms};
-use seedbed_scenarios::file;
-use seedbed_scenarios::history::{Function, History};
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_checkers::checkers::{self, Question, Setting, Terms};
+use seedbed_checkers::history::{Function, History};
+use seedbed_model::file;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::{Seed, Span};
 
 /// The guarantees shown in the table, in column order.

@@ -5,18 +5,18 @@ use crate::expand::{Lab, ReportText, require_phrases};
 use crate::figure;
 use crate::guarantees;
 use crate::logs;
-use seedbed::layout::Size;
-use seedbed::web::{Link, WebLab};
-use seedbed::{canvas, picture};
-use seedbed_scenarios::checkers::{Finding, Model, Order, Question, Setting, guarantee};
-use seedbed_scenarios::compare::{self, Comparison};
-use seedbed_scenarios::draw::{self, Theme};
-use seedbed_scenarios::import::{self, Hints};
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::{catalog, file};
+use seedbed_checkers::checkers::{Finding, Model, Order, Question, Setting, guarantee};
+use seedbed_explain::search::why;
+use seedbed_import::{self as import, Hints};
+use seedbed_lab::layout::Size;
+use seedbed_lab::web::{Link, WebLab};
+use seedbed_lab::{canvas, picture};
+use seedbed_model::{catalog, file};
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed};
+use seedbed_tools::compare::{self, Comparison};
+use seedbed_tools::draw::{self, Theme};
 
 /// The seed that the program uses by default.
 const DEFAULT_SEED: u64 = 1;
@@ -130,7 +130,7 @@ impl Lab for Catalog {
         let scenario = self.scenario(edited, &name)?;
         let open = |keep| session::open(&name, scenario.clone(), seed, keep);
         let mut report = open(Keep::Digest).narrated_report();
-        let lab = seedbed::text::explore_command(&name, &[], seed.0, None);
+        let lab = seedbed_lab::text::explore_command(&name, &[], seed.0, None);
         why::explain(&mut report, &scenario, &|| open(Keep::Everything), &lab);
         check_expectations(run, &report)?;
         let wrapped = |columns| match &run.part {
@@ -160,9 +160,9 @@ impl Lab for Catalog {
         let mut model = record(screen)?.host.model;
         model.theme = screen.theme;
         let cells = if screen.is_cropped {
-            seedbed::draw::focused_cells(&model).1
+            seedbed_lab::draw::focused_cells(&model).1
         } else {
-            seedbed::draw::screen(&model)
+            seedbed_lab::draw::screen(&model)
         };
         // The title is the alternative text, so it has the words on the screen without its lines.
         let text = canvas::to_text(&cells);
@@ -290,7 +290,7 @@ impl Catalog {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seedbed_scenarios::draw::Frame;
+    use seedbed_tools::draw::Frame;
 
     fn run(scenario: &str, change: Option<(&str, &str)>) -> Result<String, String> {
         Catalog

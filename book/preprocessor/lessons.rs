@@ -1,12 +1,12 @@
 //! The directives that tell a course page's story: `moment` and `rerun`.
 
-use seedbed::layout::Size;
-use seedbed::{canvas, draw, picture};
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::lesson::{Effects, Figures, Presentation};
-use seedbed_scenarios::report::ChangedRun;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::lesson::{Effects, Figures, Presentation};
+use seedbed_explain::search::why;
+use seedbed_lab::layout::Size;
+use seedbed_lab::{canvas, draw, picture};
+use seedbed_report::ChangedRun;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 use crate::directive::{self, Directive, Screen};
@@ -91,7 +91,7 @@ pub(crate) fn rerun(arguments: &[&str]) -> Result<String, String> {
     before.run_to_end();
     after.run_to_end();
     let mut report = after.narrated_report();
-    let lab = seedbed::text::explore_command(&name, &settings, seed.unwrap_or(1), None);
+    let lab = seedbed_lab::text::explore_command(&name, &settings, seed.unwrap_or(1), None);
     why::explain(
         &mut report,
         changed.scenario(),

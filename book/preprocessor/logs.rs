@@ -1,9 +1,9 @@
 //! A table that compares one scenario across all kinds of replication log.
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::measures::grouped;
-use seedbed_scenarios::report::Number;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_checkers::measures::grouped;
+use seedbed_model::file;
+use seedbed_report::Number;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 /// The names of the kinds of log, as written in scenario files.
@@ -50,7 +50,7 @@ pub(crate) fn table(text: &str, seed: Seed) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seedbed_scenarios::catalog;
+    use seedbed_model::catalog;
 
     #[test]
     fn each_kind_of_log_has_a_row_and_the_statements_alone_part_by_values() {

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use seedbed::theme::Theme;
+use seedbed_lab::theme::Theme;
 use seedbed_sim::stable_hash;
 
 use crate::blocks::{self, Block, END, Piece};

@@ -1,9 +1,9 @@
 //! The lab in plain Markdown: as a command, as text, and as an animation.
 
-use seedbed::layout::Size;
-use seedbed::text::explore_command;
-use seedbed::web::{Request, WebLab};
-use seedbed::{canvas, draw, picture};
+use seedbed_lab::layout::Size;
+use seedbed_lab::text::explore_command;
+use seedbed_lab::web::{Request, WebLab};
+use seedbed_lab::{canvas, draw, picture};
 
 use crate::directive::Screen;
 use crate::expand::html;

@@ -2,9 +2,9 @@
 //! database and its encoders.
 
 use anyhow::{Context, bail};
+use seedbed_query::encodings::{self, Encoding};
+use seedbed_query::{Database, Layout, Options, Rows, Value};
 use seedbed_sim::Seed;
-use seedbed_workbench::query::encodings::{self, Encoding};
-use seedbed_workbench::query::{Database, Layout, Options, Rows, Value};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, render, sample, simulated_disk};
 
 use crate::expand::html;

@@ -5,9 +5,9 @@ use std::fs;
 use std::io::{self, Write};
 use std::process::{Command, Output};
 
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::sweep::{self, Header, Repeat, Seeds, Summary, Tally, Until};
+use seedbed_explain::sweep::{self, Header, Repeat, Seeds, Summary, Tally, Until};
+use seedbed_model::file::{self, Scenario};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size::{chosen, size};
 use tempfile::TempDir;

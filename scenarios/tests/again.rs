@@ -1,9 +1,9 @@
 //! Tests that the histories of catalog runs can be exported and checked, and that the runs can be
 //! shrunk.
 
-use seedbed_scenarios::search::shrink::{Lab, OneByOne, shrink};
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::{catalog, file};
+use seedbed_explain::search::shrink::{Lab, OneByOne, shrink};
+use seedbed_model::{catalog, file};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 
@@ -11,10 +11,10 @@ use crate::runs::run;
 
 #[test]
 fn an_exported_history_is_judged_as_the_run_was() {
-    use seedbed_scenarios::check::{Asked, Case, Verdict, judge, model_of};
-    use seedbed_scenarios::checkers::{self, Setting, object_sessions};
-    use seedbed_scenarios::history::Function::{Add, Append, Insert};
-    use seedbed_scenarios::import::{Hints, read};
+    use seedbed_checkers::checkers::{self, Setting, object_sessions};
+    use seedbed_checkers::history::Function::{Add, Append, Insert};
+    use seedbed_import::{Hints, read};
+    use seedbed_tools::check::{Asked, Case, Verdict, judge, model_of};
     #[rustfmt::skip]
     let short = [
         "ddia/5-3", "ddia/5-4", "ddia/5-9", "ddia/9-1", "ddia/9-6", "disk/undone-delete",

@@ -4,9 +4,9 @@ mod services;
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::{catalog, file};
+use seedbed_model::{catalog, file};
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 

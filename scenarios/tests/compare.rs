@@ -1,8 +1,8 @@
 //! Tests that compare designs whose difference is known.
 
-use seedbed_scenarios::compare::*;
-use seedbed_scenarios::sweep::Seeds;
+use seedbed_explain::sweep::Seeds;
 use seedbed_test_size::size;
+use seedbed_tools::compare::*;
 
 /// A scenario in which a client writes and reads, and only the delays are random.
 const FILE: &str = r#"schema = 1
@@ -189,7 +189,7 @@ fn a_comparison_reads_well_in_80_columns() {
 #[test]
 fn a_picture_is_well_formed_and_tells_itself_in_words() {
     let comparison = compared(&["acknowledgement=asynchronous,majority"], enough_seeds());
-    let svg = comparison.to_svg(seedbed_scenarios::draw::Theme::Auto);
+    let svg = comparison.to_svg(seedbed_tools::draw::Theme::Auto);
     let document = roxmltree::Document::parse(&svg).expect("an SVG document");
     let text_of = |tag| {
         let found = document.descendants().find(|it| it.has_tag_name(tag));
@@ -258,12 +258,12 @@ fn served_and_unserved_operations_are_all_that_was_asked_for() {
     let text = BUSY.to_owned()
         + "[[expect]]\nmeasure = \"unserved-operations\"\nat_least = 190\nat_most = 240\n";
     let scenario =
-        seedbed_scenarios::file::parse("a.toml", &text).unwrap_or_else(|errors| panic!("{errors}"));
-    let run = seedbed_scenarios::session::open(
+        seedbed_model::file::parse("a.toml", &text).unwrap_or_else(|errors| panic!("{errors}"));
+    let run = seedbed_session::open(
         "a.toml",
         scenario,
         seedbed_sim::Seed(1),
-        seedbed_scenarios::session::Keep::Digest,
+        seedbed_session::Keep::Digest,
     );
     assert!(run.report().expectations_hold());
 }

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::course::{self, Answer, EXERCISES, Exercise, Grade, Kind, Status, Variant};
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_course::{self as course, Answer, EXERCISES, Exercise, Grade, Kind, Status, Variant};
+use seedbed_model::catalog;
+use seedbed_session::{self as session, Keep};
 use seedbed_test_size::chosen;
 use toml_edit::DocumentMut;
 
@@ -170,7 +170,7 @@ fn the_replay_of_a_found_bug_shows_it_and_the_solution_is_at_par() {
                 .open(replay.seed, Keep::Everything)
                 .report()
                 .conclusion()
-                != seedbed_scenarios::report::Conclusion::Violated
+                != seedbed_report::Conclusion::Violated
         };
         assert!(!holds(replay.variant), "{}", exercise.slug);
         assert!(holds(Variant::WithoutBug), "{}", exercise.slug);

@@ -1,9 +1,9 @@
 //! Checks that the behaviour seen by clients depends on the protocol, and not on the replicas'
 //! storage engine.
 
-use seedbed_scenarios::history::Operation;
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::{catalog, file};
+use seedbed_checkers::history::Operation;
+use seedbed_model::{catalog, file};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 

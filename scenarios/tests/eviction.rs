@@ -1,9 +1,9 @@
 //! Tests of `evict_after`, which lets a synchronous multi-leader cluster continue without an
 //! unresponsive leader.
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::history::Function;
-use seedbed_scenarios::trace::What;
+use seedbed_checkers::history::Function;
+use seedbed_model::file;
+use seedbed_model::trace::What;
 use seedbed_sim::Instant;
 use seedbed_test_size::size;
 

@@ -1,8 +1,8 @@
 //! What a report says about the cost of a failover.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_model::catalog;
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 fn report(scenario: &str, seed: u64) -> Report {

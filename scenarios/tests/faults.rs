@@ -1,8 +1,8 @@
 //! Tests of faults that depend on the protocol, or from which the protocol must recover.
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_model::file;
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 fn report(fault: &str) -> Report {

@@ -2,9 +2,9 @@
 
 use seedbed_sim::Seed;
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::history::{Completion, Function, Operation};
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_checkers::history::{Completion, Function, Operation};
+use seedbed_model::file;
+use seedbed_session::{self as session, Keep};
 
 /// Returns, in order, the operations of a single client that issues requests back to back.
 fn operations(keys: &str, mix: &str, seed: u64) -> Vec<Operation> {

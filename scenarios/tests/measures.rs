@@ -2,9 +2,9 @@
 
 use seedbed_sim::{Seed, Span};
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_model::file;
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep};
 
 /// Returns the report for a cluster whose leader is down from 2 s to 27 s.
 fn report(cluster: &str, work: &str) -> Report {

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_sim::{Fault, Seed, Span};
 
-use seedbed_scenarios::file::{Scenario, parse};
-use seedbed_scenarios::nemesis::{Drawn, all_kinds, draw, made_explicit};
-use seedbed_scenarios::session::{Keep, Session, open};
+use seedbed_model::file::{Scenario, parse};
+use seedbed_model::nemesis::{Drawn, all_kinds, draw, made_explicit};
+use seedbed_session::{Keep, Session, open};
 use seedbed_test_size::size;
 
 const CLUSTER: &str = "

@@ -1,8 +1,8 @@
 //! Checks that leaderless settings behave like their counterparts in Cassandra and Riak, and that
 //! operator commands take effect.
 
-use seedbed_scenarios::file::{self, edit};
-use seedbed_scenarios::report::Report;
+use seedbed_model::file::{self, edit};
+use seedbed_report::Report;
 
 use crate::runs::{finished, holds, run, text};
 

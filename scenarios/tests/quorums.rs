@@ -1,8 +1,8 @@
 //! Checks that leaderless scenarios match the book's figures, and respond to changes as their files
 //! suggest.
 
-use seedbed_scenarios::view::Window;
 use seedbed_sim::Instant;
+use seedbed_view::view::Window;
 
 use crate::runs::{changed, finished, holds, run, text};
 

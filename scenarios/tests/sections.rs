@@ -1,9 +1,9 @@
 //! Checks that the tables and graphs of leaderless and multi-leader runs reflect what happened.
 
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::view::{ProtocolSection, SectionKind, TableView};
-use seedbed_scenarios::{catalog, file};
+use seedbed_model::{catalog, file};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed};
+use seedbed_view::view::{ProtocolSection, SectionKind, TableView};
 
 use crate::runs::{changed, finished, text};
 

@@ -1,7 +1,7 @@
 //! Checks that error messages suggest the correct name for misspelt table headers, and for settings
 //! that use another system's name.
 
-use seedbed_scenarios::file::{self, edit};
+use seedbed_model::file::{self, edit};
 
 use crate::runs::changed;
 

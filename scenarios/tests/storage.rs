@@ -1,10 +1,10 @@
 //! Tests of what a session shows about its replicas' storage engines.
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::view::{ShapeView, StorageView, Window};
+use seedbed_model::file;
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, NodeId, Seed, Span};
 use seedbed_test_size::size;
+use seedbed_view::view::{ShapeView, StorageView, Window};
 
 /// A scenario with a B-tree leader, an LSM tree follower and a hash-indexed log follower. The last
 /// of these crashes and restarts.

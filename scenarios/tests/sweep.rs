@@ -2,9 +2,9 @@
 
 use seedbed_sim::Seed;
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::sweep::*;
+use seedbed_explain::sweep::*;
+use seedbed_model::catalog;
+use seedbed_session::{self as session, Keep};
 
 fn header(seeds: &str, until: Until, shard: &str) -> Header {
     let scenario = catalog::load("ddia/5-3").expect("it is in the catalog");
@@ -503,7 +503,7 @@ fn a_seed_that_gives_two_runs_fails_and_says_where_they_part() {
 
 fn hash_of(text: &str) -> String {
     let scenario =
-        seedbed_scenarios::file::parse("s.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
+        seedbed_model::file::parse("s.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
     let seeds = "1..3".parse().expect("seeds");
     Header::new("s.toml", text, &scenario, seeds, Until::All).scenario_hash
 }

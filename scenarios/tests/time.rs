@@ -1,7 +1,7 @@
 //! Checks that a session runs exactly as far as requested.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::session::{self, Injection, Keep};
+use seedbed_model::catalog;
+use seedbed_session::{self as session, Injection, Keep};
 use seedbed_sim::{Fault, Instant, NodeId, Seed};
 use seedbed_test_size::size;
 

@@ -1,9 +1,9 @@
 //! Checks that the scenarios about transactions meet their expectations regardless of the seed,
 //! and that their suggestions have the effects that the scenarios and the book describe.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::edit;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_model::catalog;
+use seedbed_model::file::edit;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 use crate::catalog::meets_its_expectations;

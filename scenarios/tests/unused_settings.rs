@@ -1,8 +1,8 @@
 //! Tests of the warnings about settings that have no effect.
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::file::{self, edit};
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_model::catalog::CATALOG;
+use seedbed_model::file::{self, edit};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size::size;
 

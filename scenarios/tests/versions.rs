@@ -1,9 +1,9 @@
 //! The picture of a key's versions.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::draw::versions;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_model::catalog;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
+use seedbed_tools::draw::versions;
 
 const HEADING_HEIGHT: f64 = 86.0;
 

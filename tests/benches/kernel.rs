@@ -20,8 +20,8 @@ use std::time::Duration;
 
 use cpu_time::ThreadTime;
 use goals::Goals;
-use seedbed_protocols::storage::EngineKind;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_storage::EngineKind;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::{EventId, Instant, Process, RecordKind, Seed, Span, TraceLevel, World};
 use seedbed_tests::runs::parse;
 

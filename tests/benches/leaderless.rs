@@ -17,11 +17,9 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use cpu_time::ThreadTime;
 use goals::Goals;
-use seedbed_protocols::kv;
-use seedbed_protocols::replication::leaderless::{
-    Config, Conflicts, Message, Node, ReadRepair, Settings,
-};
-use seedbed_protocols::storage::EngineKind;
+use seedbed_base::kv;
+use seedbed_leaderless::{Config, Conflicts, Message, Node, ReadRepair, Settings};
+use seedbed_storage::EngineKind;
 use seedbed_sim::{
     ClockConfig, DiskConfig, Distribution, EventId, Fault, Instant, LinkSpec, NetworkSpec, NodeId,
     NodeSpec, Observer, Outcome, PathKey, Payload, RequestId, Seed, Span, TraceLevel, World,

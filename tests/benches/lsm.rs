@@ -5,9 +5,7 @@
 
 use bytes::Bytes;
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
-use seedbed_protocols::storage::{
-    Bounds, Change, Engine, EngineKind, EngineOptions, ScanDirection, open_engine,
-};
+use seedbed_storage::{Bounds, Change, Engine, EngineKind, EngineOptions, ScanDirection, open_engine};
 use seedbed_sim::{FileDisk, Seed, Stream};
 
 const ROWS: u64 = 200_000;

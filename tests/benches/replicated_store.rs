@@ -10,10 +10,10 @@ use std::process::ExitCode;
 
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
 use goals::{Goals, best_seconds};
-use seedbed_protocols::replication::single_leader::Node;
-use seedbed_protocols::storage::EngineKind;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::session::{Keep, open};
+use seedbed_single_leader::Node;
+use seedbed_storage::EngineKind;
+use seedbed_model::catalog;
+use seedbed_session::{Keep, open};
 use seedbed_sim::{EventId, Record, RecordKind, Seed, TraceLevel, World};
 
 #[path = "workloads/replicated_store.rs"]

@@ -17,10 +17,10 @@ use std::process::ExitCode;
 
 use criterion::Criterion;
 use goals::{Goals, best_seconds};
-use seedbed_protocols::replication::single_leader::Planted;
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::search::shrink::{Lab, OneByOne, Shrunk, shrink};
-use seedbed_scenarios::session::{Keep, open_planted};
+use seedbed_single_leader::Planted;
+use seedbed_model::file::Scenario;
+use seedbed_explain::search::shrink::{Lab, OneByOne, Shrunk, shrink};
+use seedbed_session::{Keep, open_planted};
 use seedbed_sim::Seed;
 use seedbed_tests::faulty::{self, Work};
 

@@ -6,7 +6,7 @@
 use std::alloc::System;
 use std::time::Instant;
 
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 use seedbed_tests::{long, runs::parse};
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};

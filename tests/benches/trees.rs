@@ -7,10 +7,7 @@ use std::hint::black_box;
 
 use bytes::Bytes;
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
-use seedbed_protocols::storage::{
-    BTreeOptions, Bounds, Change, CowOptions, Engine, EngineKind, EngineOptions, ScanDirection,
-    open_engine,
-};
+use seedbed_storage::{BTreeOptions, Bounds, Change, CowOptions, Engine, EngineKind, EngineOptions, ScanDirection, open_engine};
 use seedbed_sim::{FileDisk, Seed, Stream};
 use tempfile::TempDir;
 

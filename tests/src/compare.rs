@@ -1,14 +1,14 @@
 //! Helpers that report how two supposedly identical runs differ.
 
-use seedbed_scenarios::session::Session;
-use seedbed_scenarios::view::{LogLine, View, Window};
+use seedbed_session::Session;
 use seedbed_sim::Instant;
+use seedbed_view::view::{LogLine, View, Window};
 
 use crate::runs;
 
 /// Describes the first event at which the traces of two runs differ, or returns `None` if they are
 /// identical. Both runs must have been opened with
-/// [`Keep::Everything`](seedbed_scenarios::session::Keep).
+/// [`Keep::Everything`](seedbed_session::Keep).
 pub fn first_difference(one: &dyn Session, other: &dyn Session) -> Option<String> {
     let (mut ones, mut others) = (one.trace(), other.trace());
     let tell = |line: Option<&LogLine>| match line {

@@ -1,6 +1,6 @@
 //! A run of a million events, for testing properties at scale.
 
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 
 use crate::runs::parse;

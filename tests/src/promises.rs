@@ -7,16 +7,16 @@
 //!   ├─ clients are busy ───────────────────┤            └─ a fork: all crash, and the others come back
 //! ```
 
-use seedbed_protocols::replication::single_leader::Planted;
-use seedbed_scenarios::file::model::{Expectation, ExpectedVerdict, TimedFault};
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::history::{Completion, Operation};
-use seedbed_scenarios::nemesis;
-use seedbed_scenarios::promises::{Copies, Mode, Step};
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{self, Injection, Keep, Session};
-use seedbed_scenarios::view::NodeView;
+use seedbed_checkers::history::{Completion, Operation};
+use seedbed_model::file::model::{Expectation, ExpectedVerdict, TimedFault};
+use seedbed_model::file::{self, Scenario};
+use seedbed_model::nemesis;
+use seedbed_model::promises::{Copies, Mode, Step};
+use seedbed_report::Report;
+use seedbed_session::{self as session, Injection, Keep, Session};
 use seedbed_sim::{Fault, Instant, Seed, Span, Stream};
+use seedbed_single_leader::Planted;
+use seedbed_view::view::NodeView;
 
 use crate::runs::{everything, parse};
 

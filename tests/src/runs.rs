@@ -1,10 +1,10 @@
 //! Helpers for opening runs and for producing instructions on how to reproduce them.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::view::Window;
+use seedbed_model::catalog;
+use seedbed_model::file::{self, Scenario};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, NodeId, Seed};
+use seedbed_view::view::Window;
 
 /// Loads the named scenario from the catalog.
 ///

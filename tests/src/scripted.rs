@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_protocols::kv::{Operation, Reply, Request};
-use seedbed_protocols::storage::{EngineKind, EngineSetup};
-use seedbed_protocols::transactions::{Config, Node, Note, Partition, Settings};
+use seedbed_base::kv::{Operation, Reply, Request};
 use seedbed_sim::{
     Distribution, EventId, Instant, LinkSpec, NetworkSpec, NodeId, NodeSpec, Observer, Outcome,
     PathKey, RequestId, Seed, Span, TraceLevel, World, WorldSpec,
 };
+use seedbed_storage::{EngineKind, EngineSetup};
+use seedbed_transactions::{Config, Node, Note, Partition, Settings};
 
 /// The nodes, and what they have reported so far.
 pub struct Cluster {

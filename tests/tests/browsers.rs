@@ -6,8 +6,8 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::session::Keep;
+use seedbed_model::catalog::CATALOG;
+use seedbed_session::Keep;
 use seedbed_tests::runs::open;
 use seedbed_tests::sources::root;
 

@@ -8,8 +8,8 @@
 
 use std::fmt::Write as _;
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::session::Keep;
+use seedbed_model::catalog::CATALOG;
+use seedbed_session::Keep;
 use seedbed_tests::runs::open;
 use seedbed_tests::sources::{all, root};
 

@@ -1,6 +1,6 @@
 //! Checks that a session follows each of its components separately.
 
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed};
 use seedbed_tests::runs::{everything, parse};
 

@@ -1,10 +1,10 @@
 //! Tests the cures that reports find without a file's suggestions.
 
-use seedbed_scenarios::catalog::{self, CATALOG};
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::report::{Conclusion, NarratedReport};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::Keep;
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::search::why;
+use seedbed_model::catalog::{self, CATALOG};
+use seedbed_report::{Conclusion, NarratedReport};
+use seedbed_session::Keep;
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 

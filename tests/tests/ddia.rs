@@ -1,9 +1,9 @@
 //! Tests of the anomalies in DDIA chapter 5: the witnesses that prove them, and the changes that
 //! prevent them.
 
-use seedbed_scenarios::history::{Completion, Function, Operation};
-use seedbed_scenarios::report::{Report, VerdictReport};
-use seedbed_scenarios::session::{Keep, Session};
+use seedbed_checkers::history::{Completion, Function, Operation};
+use seedbed_report::{Report, VerdictReport};
+use seedbed_session::{Keep, Session};
 use seedbed_tests::runs::{changed, open, open_text};
 
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=20;
@@ -18,7 +18,7 @@ fn verdict<'a>(report: &'a Report, check: &str) -> &'a VerdictReport {
 /// Describes a witness's operations, such as `write Sounds good!` and `read nothing`, each with the
 /// replica that responded.
 fn witness_operations(verdict: &VerdictReport) -> Vec<(String, &str)> {
-    let operation = |one: &seedbed_scenarios::report::WitnessOperation| {
+    let operation = |one: &seedbed_report::WitnessOperation| {
         let value = one.value.as_deref().unwrap_or("nothing");
         format!("{} {value}", one.f)
     };

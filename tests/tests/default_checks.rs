@@ -1,10 +1,10 @@
 //! Tests what runs of partitions, transactions and single leaders report without any expectation.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::{self, Scenario, edit};
-use seedbed_scenarios::report::{Conclusion, Report, VerdictReport};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_explain::search::why;
+use seedbed_model::catalog;
+use seedbed_model::file::{self, Scenario, edit};
+use seedbed_report::{Conclusion, Report, VerdictReport};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::session::{Injection, Keep, Session};
-use seedbed_scenarios::sweep::{self, EffectTally, FileLine, Repeat};
+use seedbed_explain::sweep::{self, EffectTally, FileLine, Repeat};
+use seedbed_model::catalog::CATALOG;
+use seedbed_session::{Injection, Keep, Session};
 use seedbed_sim::{Direction, Fault, FaultId, InFlight, Instant, LinkTarget, NodeId, Span};
 use seedbed_test_size as size;
 use seedbed_tests::compare::{assert_same, assert_same_report, replay};

@@ -3,7 +3,7 @@
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
-use seedbed_scenarios::session::{self, Injection, Keep, Session};
+use seedbed_session::{self as session, Injection, Keep, Session};
 use seedbed_sim::{Direction, Fault, FaultId, InFlight, Instant, LinkTarget, NodeId, Seed, Span};
 use seedbed_test_size as size;
 use seedbed_tests::compare::{assert_same, assert_same_report};

@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use proptest::prelude::*;
-use seedbed_scenarios::catalog::{self, CATALOG};
-use seedbed_scenarios::file::edit::{EditError, apply, options};
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::view::SettingView;
+use seedbed_model::catalog::{self, CATALOG};
+use seedbed_model::file::edit::{EditError, apply, options};
+use seedbed_model::file::{self, Scenario};
+use seedbed_report::Report;
 use seedbed_sim::{LinkSpec, NodeId};
 use seedbed_test_size as size;
 use seedbed_tests::runs::{open_text, parse};
 use seedbed_tests::sources::read;
+use seedbed_view::view::SettingView;
 
 const FILE: &str = r#"# head
 schema = 1

@@ -1,6 +1,6 @@
 //! Checks that faults, links and message rules get a warning exactly if they have no effect.
 
-use seedbed_scenarios::sweep::{EffectTally, Repeat, Settings, run_for_file};
+use seedbed_explain::sweep::{EffectTally, Repeat, Settings, run_for_file};
 use seedbed_tests::runs;
 
 /// A leader with two followers, which do not talk to each other.

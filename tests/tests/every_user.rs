@@ -1,7 +1,7 @@
 //! Tests that no group of clients hides the harm to another, and that lasting harm needs a bound.
 
-use seedbed_scenarios::report::{Conclusion, Report};
-use seedbed_scenarios::session::Keep;
+use seedbed_report::{Conclusion, Report};
+use seedbed_session::Keep;
 use seedbed_sim::Seed;
 
 use crate::cures::variant;

@@ -1,7 +1,7 @@
 //! Tests the failover settings that profiles are made of, in cases that no recording covers.
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::report::Report;
+use seedbed_model::file;
+use seedbed_report::Report;
 use seedbed_test_size as size;
 use seedbed_tests::runs::open_text;
 

@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::session::{self, Injection, Keep, Session};
-use seedbed_scenarios::trace::What;
-use seedbed_scenarios::view::{
-    BandKind, ClusterShape, Delivery, DiagramQuery, DiagramView, Emphasis, Flow, TimeAxis,
-};
+use seedbed_model::trace::What;
+use seedbed_session::{self as session, Injection, Keep, Session};
 use seedbed_sim::{Direction, EventId, Fault, InFlight, Instant, LinkTarget, NodeId, Seed, Span};
 use seedbed_tests::long;
 use seedbed_tests::runs::{node, open, parse};
+use seedbed_view::view::{
+    BandKind, ClusterShape, Delivery, DiagramQuery, DiagramView, Emphasis, Flow, TimeAxis,
+};
 
 const TO_FOLLOWER: LinkTarget = LinkTarget {
     from: NodeId(0),

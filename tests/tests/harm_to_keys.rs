@@ -1,7 +1,7 @@
 //! Tests the harm that leaves a run of replicated keys undecided, and its explanations.
 
-use seedbed_scenarios::report::{Conclusion, Report};
-use seedbed_scenarios::session::Keep;
+use seedbed_report::{Conclusion, Report};
+use seedbed_session::Keep;
 use seedbed_sim::Seed;
 
 use crate::cures::{explained, variant};

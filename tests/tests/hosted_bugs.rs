@@ -4,16 +4,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use seedbed_protocols::inspect::{Inspect, Rest, Status};
-use seedbed_protocols::kv;
-use seedbed_scenarios::families::ExternalProtocol;
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::search::shrink::{Lab, OneByOne, shrink};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::host::Hosted;
-use seedbed_scenarios::session::{self, Keep, Session, determinism};
-use seedbed_scenarios::sweep::{self, EffectTally, Header, Repeat, Seeds, Tally, Until};
+use seedbed_base::inspect::{Inspect, Rest, Status};
+use seedbed_base::kv;
+use seedbed_explain::search::shrink::{Lab, OneByOne, shrink};
+use seedbed_explain::search::why;
+use seedbed_explain::sweep::{self, EffectTally, Header, Repeat, Seeds, Tally, Until};
+use seedbed_model::families::ExternalProtocol;
+use seedbed_model::file::{self, Scenario};
 use seedbed_search::*;
+use seedbed_session::host::Hosted;
+use seedbed_session::{self as session, Keep, Session, determinism};
 
 /// A state machine from a library, which is not `Clone`.
 struct Counter(u64);

@@ -3,16 +3,16 @@
 use std::fs;
 use std::ops::Range;
 
-use seedbed_protocols::replication::single_leader::Planted;
-use seedbed_protocols::transactions;
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::promises::{self, Mode};
-use seedbed_scenarios::search::every_fault::{EveryFault, Searched};
-use seedbed_scenarios::search::hunt::{Hazard, Hunt, Strategy};
-use seedbed_scenarios::search::shrink::OneByOne;
-use seedbed_scenarios::sweep::{FileHeader, Header, Seeds, Until};
+use seedbed_explain::search::every_fault::{EveryFault, Searched};
+use seedbed_explain::search::hunt::{Hazard, Hunt, Strategy};
+use seedbed_explain::search::shrink::OneByOne;
+use seedbed_explain::sweep::{FileHeader, Header, Seeds, Until};
+use seedbed_model::file::{self, Scenario};
+use seedbed_model::promises::{self, Mode};
 use seedbed_sim::{Fault, InFlight, Seed};
+use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
+use seedbed_transactions as transactions;
 
 use seedbed_tests::promises::draw;
 use seedbed_tests::runs::{open_text, parse, scenario};

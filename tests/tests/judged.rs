@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::checkers::CATALOG;
+use seedbed_checkers::checkers::CATALOG;
 use seedbed_tests::sources::{quoted, read, table, test_names};
 
 #[test]

@@ -2,11 +2,11 @@
 
 use std::fs;
 
-use seedbed_protocols::layers::Planted;
+use seedbed_layers::Planted;
 
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::search::hunt::Hunt;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_explain::search::hunt::Hunt;
+use seedbed_model::file::{self, Scenario};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 use seedbed_tests::runs::{open_text, parse};

@@ -1,7 +1,7 @@
 //! Checks that under fault storms, multi-leader clusters converge, preserve causal order, and lose
 //! only the writes that their policy discards and reports.
 
-use seedbed_protocols::replication::multi_leader::Planted;
+use seedbed_multi_leader::Planted;
 use seedbed_test_size as size;
 use seedbed_tests::multi_leader::{Counts, POLICIES, Policy, scenario_file, storm};
 use seedbed_tests::promises::ten_thousand;

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::session::{Keep, determinism};
+use seedbed_model::catalog::CATALOG;
+use seedbed_session::{Keep, determinism};
 use seedbed_sim::lockstep::{Divergence, compare_worlds};
 use seedbed_sim::{
     ClockConfig, Context, Datum, DiskConfig, Distribution, Halt, Instant, Kind, LinkSpec,

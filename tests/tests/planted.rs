@@ -2,10 +2,10 @@
 //! replicas within a stated number of seeds. Without the bug, the same scenarios must pass at all
 //! of those seeds.
 
-use seedbed_protocols::replication::single_leader::Planted;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{Keep, open_planted};
+use seedbed_report::Report;
+use seedbed_session::{Keep, open_planted};
 use seedbed_sim::Seed;
+use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use seedbed_scenarios::file::{self, Protocols, Scenario};
-use seedbed_scenarios::programs::{Event, Input, Instance, Output, Program, Records, Tier};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_explain::search::why;
+use seedbed_model::file::{self, Protocols, Scenario};
+use seedbed_programs::{Event, Input, Instance, Output, Program, Records, Tier};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 use serde_json::{Value as Json, json};
 

@@ -1,9 +1,9 @@
 //! Runs Raft with compare-and-set and changes of voters under random faults.
 
-use seedbed_protocols::replication::single_leader::Planted;
-use seedbed_scenarios::history::Function;
-use seedbed_scenarios::session::{Keep, Session, open_planted};
+use seedbed_checkers::history::Function;
+use seedbed_session::{Keep, Session, open_planted};
 use seedbed_sim::{Seed, Stream};
+use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
 use seedbed_tests::promises::ten_thousand;
 use seedbed_tests::runs::parse;

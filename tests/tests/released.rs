@@ -5,11 +5,11 @@
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::store::rows::{Spelling, line};
-use seedbed_scenarios::store::{Opening, Range, Store};
+use seedbed_model::file;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::{FileDisk, Seed};
+use seedbed_store::store::rows::{Spelling, line};
+use seedbed_store::store::{Opening, Range, Store};
 use seedbed_test_size as size;
 use seedbed_tests::sources::root;
 

@@ -1,10 +1,10 @@
 //! Tests of read routing. Each strategy must provide the guarantees that it promises and violate
 //! the others, and planted bugs must be caught.
 
-use seedbed_protocols::replication::single_leader::Planted;
-use seedbed_scenarios::checkers::{Question, Setting, Terms, find};
-use seedbed_scenarios::session::{Keep, Session, open_planted};
+use seedbed_checkers::checkers::{Question, Setting, Terms, find};
+use seedbed_session::{Keep, Session, open_planted};
 use seedbed_sim::Seed;
+use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
 use seedbed_tests::runs::{changed, open_text, parse, scenario};
 
@@ -197,8 +197,8 @@ fn is_caught(text: &str, planted: Planted, check: &str) -> bool {
 #[test]
 fn planted_bugs_of_reading_are_caught() {
     let users = users("\"token\"");
-    let causal = seedbed_scenarios::catalog::find("routing/causal-tokens").expect("it is there");
-    let store = seedbed_scenarios::catalog::find("routing/token-store").expect("it is there");
+    let causal = seedbed_model::catalog::find("routing/causal-tokens").expect("it is there");
+    let store = seedbed_model::catalog::find("routing/token-store").expect("it is there");
     // The delay must be long enough to matter, so many readers are far from all replicas while the
     // writer is close.
     let far = ["leader", "follower-1", "follower-2"]

@@ -4,10 +4,10 @@
 //!
 //! The settings are drawn from those that the lab offers, so a new setting is hunted too.
 
-use seedbed_scenarios::file::{self, Scenario, edit};
-use seedbed_scenarios::history::Operation;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_checkers::history::Operation;
+use seedbed_model::file::{self, Scenario, edit};
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{NodeId, Seed, Stream};
 use seedbed_test_size as size;
 

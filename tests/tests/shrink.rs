@@ -3,14 +3,14 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use seedbed_protocols::replication::single_leader::Planted;
-use seedbed_scenarios::file::model::Scenario;
-use seedbed_scenarios::file::{self};
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::search::shrink::{Hands, Lab, OneByOne, ShrinkError, Shrunk, Watch, shrink};
-use seedbed_scenarios::session::{Keep, Session, open_planted};
-use seedbed_scenarios::sweep::{self, Outcome, Repeat};
+use seedbed_explain::search::shrink::{Hands, Lab, OneByOne, ShrinkError, Shrunk, Watch, shrink};
+use seedbed_explain::sweep::{self, Outcome, Repeat};
+use seedbed_model::file;
+use seedbed_model::file::model::Scenario;
+use seedbed_report::Report;
+use seedbed_session::{Keep, Session, open_planted};
 use seedbed_sim::Seed;
+use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
 use seedbed_tests::faulty::{self, Work};
 use seedbed_tests::runs;

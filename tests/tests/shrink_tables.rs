@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::{self, Scenario, edit, reference};
-use seedbed_scenarios::search::shrink::{Lab, OneByOne, Shrunk, Watch, shrink};
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::view::IncidentKind;
+use seedbed_explain::search::shrink::{Lab, OneByOne, Shrunk, Watch, shrink};
+use seedbed_model::catalog;
+use seedbed_model::file::{self, Scenario, edit, reference};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 use seedbed_tests::runs;
+use seedbed_view::view::IncidentKind;
 
 const SEED: Seed = Seed(1);
 

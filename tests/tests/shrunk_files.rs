@@ -3,13 +3,13 @@
 
 #![allow(clippy::print_stdout, reason = "the long test prints its counts")]
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::model::{ExpectedVerdict, Scenario};
-use seedbed_scenarios::file::{self, seed_of};
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::search::shrink::{Lab, OneByOne, ShrinkError, Shrunk, shrink};
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::sweep::{Header, Until};
+use seedbed_explain::search::shrink::{Lab, OneByOne, ShrinkError, Shrunk, shrink};
+use seedbed_explain::sweep::{Header, Until};
+use seedbed_model::catalog;
+use seedbed_model::file::model::{ExpectedVerdict, Scenario};
+use seedbed_model::file::{self, seed_of};
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::{Distribution, Seed};
 use seedbed_test_size as size;
 use seedbed_tests::runs;

@@ -7,9 +7,9 @@
 
 #![allow(clippy::print_stdout, reason = "a run says how far it went")]
 
-use seedbed_protocols::storage::Planted;
-use seedbed_scenarios::store::crash::{TeeDisk, put_into};
 use seedbed_sim::{FileDisk, Seed, Stream, Syncs};
+use seedbed_storage::Planted;
+use seedbed_store::store::crash::{TeeDisk, put_into};
 use seedbed_test_size as size;
 use seedbed_tests::engines::agree::{self, Field};
 use seedbed_tests::engines::crash::{History, Plan, check_opened};

@@ -6,8 +6,8 @@
 
 #![allow(clippy::print_stdout, reason = "a run says what was caught, and how")]
 
-use seedbed_protocols::storage::{EngineKind, Planted};
 use seedbed_sim::Syncs;
+use seedbed_storage::{EngineKind, Planted};
 use seedbed_tests::engines::agree::{self, Field};
 use seedbed_tests::engines::crash::Plan;
 use seedbed_tests::engines::errors::{self, Lasting, Trouble};

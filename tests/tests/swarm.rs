@@ -8,10 +8,10 @@
 
 use std::fmt::Write as _;
 
-use seedbed_protocols::replication::single_leader::Planted;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::{Seed, Stream};
+use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 

@@ -1,7 +1,7 @@
 //! Checks that seeking forwards or backwards to any position in a run of a million events gives the
 //! same state as stepping there.
 
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed};
 use seedbed_test_size as size;
 use seedbed_tests::long;

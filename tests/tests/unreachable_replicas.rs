@@ -1,6 +1,6 @@
 //! Tests the leaderless settings that the profiles of CouchDB and Cassandra are made of.
 
-use seedbed_scenarios::report::Report;
+use seedbed_report::Report;
 use seedbed_tests::runs::open_text;
 
 fn run(settings: &str, rest: &str) -> Report {

@@ -3,10 +3,10 @@
 //! Keys and nodes of the catalog get names that are made of our phrases, between two marks. Wherever
 //! a text has the first mark, one of those names must follow.
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::file;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::Keep;
+use seedbed_explain::search::why;
+use seedbed_model::catalog::CATALOG;
+use seedbed_model::file;
+use seedbed_session::Keep;
 use seedbed_sim::{Seed, Stream};
 use seedbed_test_size as size;
 use seedbed_tests::runs::everything;
@@ -130,7 +130,7 @@ fn names_made_of_our_phrases_are_unchanged_in_every_report() {
 
 #[test]
 fn a_deposed_leader_is_labelled_but_no_key_that_mentions_it() {
-    let original = seedbed_scenarios::catalog::find("failover/stale-read")
+    let original = seedbed_model::catalog::find("failover/stale-read")
         .expect("a scenario")
         .text;
     let key = quoted_after(original, "\nkey = \"")[0];

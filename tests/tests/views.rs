@@ -1,12 +1,13 @@
 //! Checks the contents of views, and that the optimisations that make views fast do not change
 //! them.
 
-use seedbed_scenarios::checkers::Setting;
-use seedbed_scenarios::measures::{StaleReads, each_read};
-use seedbed_scenarios::session::{self, Injection, Keep, Session};
-use seedbed_scenarios::view::Window;
-use seedbed_scenarios::{catalog, draw, file};
+use seedbed_checkers::checkers::Setting;
+use seedbed_checkers::measures::{StaleReads, each_read};
+use seedbed_model::{catalog, file};
+use seedbed_session::{self as session, Injection, Keep, Session};
 use seedbed_sim::{EventId, Fault, Instant, NodeId, Seed};
+use seedbed_tools::draw;
+use seedbed_view::view::Window;
 
 fn open(name: &str) -> Box<dyn Session> {
     session::open(

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{Injection, Keep, Session};
-use seedbed_scenarios::view::{ExplanationView, IncidentView, LogLine, StatementView};
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::search::why;
+use seedbed_model::catalog;
+use seedbed_session::{Injection, Keep, Session};
 use seedbed_sim::{Fault, NodeId, Seed};
 use seedbed_test_size as size;
+use seedbed_view::view::{ExplanationView, IncidentView, LogLine, StatementView};
 
 const SEED: Seed = Seed(1);
 

@@ -3,9 +3,9 @@
 
 use std::cell::Cell;
 
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::Keep;
+use seedbed_explain::search::why;
+use seedbed_report::Report;
+use seedbed_session::Keep;
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 

@@ -11,15 +11,15 @@ use std::time::{Duration, Instant};
 use ratatui::backend::CrosstermBackend;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 use seedbed::cli::explore::Desktop;
-use seedbed::draw::draw;
-use seedbed::host::Host;
-use seedbed::layout::Size;
-use seedbed::model::{Catalog, Goal, Model, Parent, Work};
-use seedbed::panels;
-use seedbed::theme::Theme;
-use seedbed::update::Input;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::Variant;
+use seedbed_explain::experiment::Variant;
+use seedbed_lab::draw::draw;
+use seedbed_lab::host::Host;
+use seedbed_lab::layout::Size;
+use seedbed_lab::model::{Catalog, Goal, Model, Parent, Work};
+use seedbed_lab::panels;
+use seedbed_lab::theme::Theme;
+use seedbed_lab::update::Input;
+use seedbed_model::catalog;
 
 /// The program's allocator. Seeking copies and frees a checkpoint, so its time depends on this.
 #[global_allocator]

@@ -11,11 +11,11 @@ use crossterm::cursor::Show;
 use crossterm::event::{DisableBracketedPaste, DisableMouseCapture};
 use crossterm::execute;
 use crossterm::terminal::{LeaveAlternateScreen, disable_raw_mode};
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::file::standalone;
-use seedbed_scenarios::report::{PROGRAM, run_command};
-use seedbed_scenarios::visible;
+use seedbed_explain::experiment::Variant;
+use seedbed_model::file::standalone;
+use seedbed_report::{PROGRAM, run_command};
 use seedbed_sim::Instant;
+use seedbed_text::visible;
 
 use seedbed_lab::actions::Key;
 use seedbed_lab::model::Lab;
@@ -218,12 +218,12 @@ fn replay(watched: &Watched) -> String {
 
 #[cfg(test)]
 pub(crate) mod tests {
+    use seedbed_explain::experiment::Variant;
     use seedbed_lab::host::{Flow, Host, Platform};
     use seedbed_lab::layout::Size;
     use seedbed_lab::model::{Goal, Model, Parent};
     use seedbed_lab::theme::Theme;
     use seedbed_lab::update::Input;
-    use seedbed_scenarios::experiment::Variant;
     use seedbed_sim::Instant;
 
     use super::*;

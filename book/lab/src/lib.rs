@@ -20,12 +20,12 @@ mod modules;
 
 use std::cell::RefCell;
 
-use seedbed::host::Flow;
-use seedbed::layout::Size;
-use seedbed::web::{Handover, Link, Request, Screen, WebLab};
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::session::Keep;
+use seedbed_explain::experiment::Variant;
+use seedbed_lab::host::Flow;
+use seedbed_lab::layout::Size;
+use seedbed_lab::web::{Handover, Link, Request, Screen, WebLab};
+use seedbed_model::catalog::CATALOG;
+use seedbed_session::Keep;
 use seedbed_sim::Seed;
 use serde::{Deserialize, Serialize};
 
@@ -33,7 +33,7 @@ pub use modules::{
     GROUPS, LAYERS, LEADERLESS, MODULES, MULTI_LEADER, Module, PARTITIONED, SERVICES,
     SINGLE_LEADER, TRANSACTIONS,
 };
-pub use seedbed_scenarios::families::Nodes;
+pub use seedbed_hosts::Nodes;
 
 /// Defines the exported functions that depend on a [`Module`]'s protocols.
 #[macro_export]

@@ -2,8 +2,8 @@
 //!
 //! A new module needs a constant here, a file in `modules/` and an `[[example]]` in `Cargo.toml`.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::families::Nodes;
+use seedbed_hosts::Nodes;
+use seedbed_model::catalog;
 
 /// The WebAssembly module for one part of the book.
 #[derive(Clone, Copy, Debug)]

@@ -4,13 +4,19 @@
 //! `session::open` reaches all of them. The lab in a web page names a few, and opens its sessions
 //! through `Variant::from_catalog`, so the linker drops the others.
 
+use seedbed_chain as chain;
+use seedbed_layers::{Layered, Upper};
+use seedbed_leaderless as leaderless;
 use seedbed_model::cluster::recorder::Recorder;
 use seedbed_model::cluster::{Hosted, NodeType};
 use seedbed_model::families::layers::UpperRecorder;
 use seedbed_model::families::{self, Protocol, Transcript};
-use seedbed_protocols::layers::{Layered, Upper};
-use seedbed_protocols::replication::{chain, leaderless, multi_leader, single_leader, tables};
-use seedbed_protocols::{partitioning, services, transactions};
+use seedbed_multi_leader as multi_leader;
+use seedbed_partitioning as partitioning;
+use seedbed_services as services;
+use seedbed_single_leader as single_leader;
+use seedbed_tables as tables;
+use seedbed_transactions as transactions;
 
 use crate::recorders::{ChangeLog, DataflowLog, QuorumLog, RequestCounts, TransactionLogs};
 

@@ -13,13 +13,13 @@
 
 use std::sync::Arc;
 
+use seedbed_base::inspect::Positions;
 use seedbed_checkers::checkers::FinalState;
 use seedbed_checkers::checkers::interim::{Ledger, Losses, replaces_value};
 use seedbed_checkers::failovers;
 use seedbed_checkers::history::{History, OperationId, Place};
 use seedbed_model::cluster::{Call, Cluster, Journal, JournalEntry, values};
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
-use seedbed_protocols::inspect::Positions;
 use seedbed_sim::{Fault, Instant, NodeId};
 
 use super::healing::heal;

@@ -1,8 +1,8 @@
 //! Lets the [lifecycle](super::lifecycle) of a run act on a [`Cluster`].
 
+use seedbed_base::inspect::Rest;
 use seedbed_checkers::history::History;
 use seedbed_model::cluster::{Call, Cluster, Invoked, StepLog};
-use seedbed_protocols::inspect::Rest;
 use seedbed_sim::{Fault, FaultId, NodeId, PartitionShape};
 
 use super::audit::Audit;

@@ -4,6 +4,7 @@
 use std::any::Any;
 use std::sync::Arc;
 
+use seedbed_base::inspect::{Inspect, Rest};
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::{FinalState, News, Verdict, Witness};
 use seedbed_checkers::history::OperationId;
@@ -11,7 +12,6 @@ use seedbed_checkers::measures::{Divergence, Loss, StaleReads, Typing};
 use seedbed_model::cluster::{Cluster, ClusterSpec, Details, NoteMark, RepairNote, StepLog};
 use seedbed_model::families::checks::Support;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::inspect::{Inspect, Rest};
 use seedbed_sim::{
     ChunkedVec, EventId, FaultId, Instant, Kind, NodeId, NodeState, Span, TraceLevel,
 };

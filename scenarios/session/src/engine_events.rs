@@ -3,8 +3,8 @@
 //! Engines do not announce these events. Instead, a replica's engine counters are polled after each
 //! event, and any change is stored. Changes are converted to text only when they are displayed.
 
-use seedbed_protocols::storage::Milestones;
 use seedbed_sim::{ChunkedVec, Instant};
+use seedbed_storage::Milestones;
 use seedbed_view::view::{EventView, bytes};
 
 /// A change in an engine's counters.

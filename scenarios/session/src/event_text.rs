@@ -1,6 +1,6 @@
 //! Formats events, faults and values as human-readable text.
 
-use seedbed_protocols::inspect::{Retained, SlotState};
+use seedbed_base::inspect::{Retained, SlotState};
 pub(super) use seedbed_sim::describe::{event, fault, trigger};
 use seedbed_view::view::bytes;
 

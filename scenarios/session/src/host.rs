@@ -19,6 +19,8 @@
 use std::panic::{AssertUnwindSafe, RefUnwindSafe, UnwindSafe};
 
 use bytes::Bytes;
+use seedbed_base::inspect::{Positions, Rest};
+use seedbed_base::kv;
 use seedbed_checkers::bounds::{RunSeen, Samples};
 use seedbed_checkers::checkers::interim::Losses;
 use seedbed_checkers::measures::Selection;
@@ -27,8 +29,6 @@ use seedbed_model::cluster::requests::Requests;
 use seedbed_model::cluster::{Call, Invoked, JournalEntry, disk_times, node_specs};
 use seedbed_model::families::OnNodes;
 use seedbed_model::file::model::Scenario;
-use seedbed_protocols::inspect::{Positions, Rest};
-use seedbed_protocols::kv;
 use seedbed_report::Report;
 use seedbed_sim::{
     DiskTimes, EventId, Fault, FaultId, Instant, NetworkSpec, NodeId, NodeSpec, Outcome, RequestId,
@@ -327,7 +327,7 @@ impl Play {
         }
     }
 
-    /// Records the [write tags](seedbed_protocols::inspect::Inspect::write_tags) of each replica at
+    /// Records the [write tags](seedbed_base::inspect::Inspect::write_tags) of each replica at
     /// the end of the run. Atomicity is checked only if the host calls this method.
     pub fn set_write_tags(&mut self, tags: Vec<Vec<(Bytes, u64)>>) {
         self.lifecycle.write_tags = tags;

@@ -1,7 +1,7 @@
 //! Builds the views of the replicas' storage.
 
-use seedbed_protocols::inspect::{Inspect, StartStatus};
-use seedbed_protocols::replication::state;
+use seedbed_base::inspect::{Inspect, StartStatus};
+use seedbed_base::replication::state;
 use seedbed_sim::NodeId;
 use seedbed_store::store::view::{inside, plain_key};
 use seedbed_view::view::{

@@ -11,8 +11,8 @@
 
 use std::sync::Arc;
 
+use seedbed_base::inspect::{Leading, Role};
 use seedbed_checkers::history::{History, Labels, Operation};
-use seedbed_protocols::inspect::{Leading, Role};
 use seedbed_report::roles::{NamedRole, label_in_role, label_when_deposed, suggested_role};
 use seedbed_sim::{Instant, NodeId};
 use seedbed_view::draw::scene;

@@ -13,13 +13,13 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::inspect::Rest;
 use seedbed_checkers::bounds::NeverBegun;
 use seedbed_checkers::checkers::global_index::Entries;
 use seedbed_checkers::checkers::{FinalState, Ladder, Question, Setting, Verdict};
 use seedbed_checkers::history::{History, Origin, SessionId};
 use seedbed_model::cluster::{Abort, Answer, Call, Invoked, Journal};
 use seedbed_model::file::model::{Client, Scenario};
-use seedbed_protocols::inspect::Rest;
 use seedbed_search::Panic;
 use seedbed_sim::{Fault, FaultId, Instant, NodeId, RequestId, Seed, Span};
 
@@ -124,10 +124,10 @@ pub(super) struct Lifecycle {
     /// supplies them when the run has ended.
     pub(super) lagging: Vec<(NodeId, Span)>,
     pub(super) open: Operations,
-    /// The [write tags](seedbed_protocols::inspect::Inspect::write_tags) of each replica, which the
+    /// The [write tags](seedbed_base::inspect::Inspect::write_tags) of each replica, which the
     /// host supplies when the run has ended.
     pub(super) write_tags: Vec<Vec<(Bytes, u64)>>,
-    /// The [commits](seedbed_protocols::inspect::Inspect::commits) of each replica when the run has
+    /// The [commits](seedbed_base::inspect::Inspect::commits) of each replica when the run has
     /// ended. The list is empty if the host does not supply them.
     pub(super) commits: Vec<Option<Vec<RequestId>>>,
     /// The entries of the global index when the run has ended, if the host supplies them.

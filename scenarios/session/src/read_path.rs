@@ -5,11 +5,11 @@
 //! a copy of the replica, whose counters then show how many tables it checked.
 
 use bytes::Bytes;
+use seedbed_base::inspect::StoredValue;
+use seedbed_base::replication::state::engine_key;
 use seedbed_checkers::history::Function;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::replication::state::engine_key;
-use seedbed_protocols::storage::{Inspection, Structure};
 use seedbed_sim::NodeId;
+use seedbed_storage::{Inspection, Structure};
 use seedbed_store::store::view::plain_key;
 use seedbed_text::words::plural;
 use seedbed_view::view::{FactView, InsideView, PartKind, ShapeView};

@@ -1,8 +1,8 @@
 //! Determines whether a cluster has settled, which is the condition for ending a run of any
 //! protocol.
 
+use seedbed_base::inspect::Rest;
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::inspect::Rest;
 use seedbed_sim::{Instant, NodeId};
 
 use super::plan::Plan;
@@ -51,7 +51,7 @@ pub(super) fn unfinished_repair(plan: &Plan, now: Instant) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use seedbed_protocols::inspect::{Held, Positions};
+    use seedbed_base::inspect::{Held, Positions};
 
     use super::*;
 

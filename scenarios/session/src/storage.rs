@@ -1,14 +1,14 @@
 //! Collects the facts about a run's replicas that [`seedbed_checkers::bounds`] needs.
 
+use seedbed_base::inspect::{Inspect, StorageStatus};
 use seedbed_checkers::bounds::{
     DiskSeen, LagSeen, LogSeen, LsmSeen, ReplicaSeen, RunSeen, StartSeen, StorageSeen, Traffic,
     TreeSeen,
 };
 use seedbed_checkers::measures::Selection;
-use seedbed_protocols::inspect::{Inspect, StorageStatus};
-use seedbed_protocols::storage::Structure;
-use seedbed_protocols::storage::lsm::LsmShape;
 use seedbed_sim::{Disk, DiskCounters, Instant};
+use seedbed_storage::Structure;
+use seedbed_storage::lsm::LsmShape;
 
 use super::core::Core;
 use super::judgement::{BoundResult, bound_results};

@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use imbl::OrdMap;
+use seedbed_base::inspect::StoredValue;
+use seedbed_layers::{Part, PartKind};
 use seedbed_model::cluster::{Cluster, Journal, JournalEntry};
 use seedbed_model::file::Scenario;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::layers::{Part, PartKind};
-use seedbed_protocols::services::{Activity, Note};
+use seedbed_services::{Activity, Note};
 use seedbed_sim::{RequestId, stable_hash};
 
 use super::audit::FORKS_MAX;

@@ -3,11 +3,11 @@
 
 use std::collections::VecDeque;
 
+use seedbed_base::inspect::{Following, Inspect};
 use seedbed_checkers::history::History;
 use seedbed_model::cluster::Cluster;
 use seedbed_model::file::model::{Load, Scenario};
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::inspect::{Following, Inspect};
 use seedbed_sim::{ActiveFault, Instant, NodeId, Span};
 use seedbed_view::view::{ClusterView, Flow, LinkView, MemberView, PoolView};
 

@@ -3,8 +3,8 @@
 //! The cache describes the past of one run, so it stays valid when the session seeks. An injection
 //! changes the run and clears it. A view is the same with or without the cache.
 
+use seedbed_base::inspect::LogStatus;
 use seedbed_checkers::checkers::isolation::IsolationAnomaly;
-use seedbed_protocols::inspect::LogStatus;
 use seedbed_sim::{Instant, NodeId, Span};
 use seedbed_view::view::{LagSeries, Window};
 

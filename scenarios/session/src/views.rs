@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use seedbed_base::inspect::{Inspect, Positions, Role};
 use seedbed_checkers::history::{
     Completion, Function, Operation, OperationId, Value, without_padding,
 };
 use seedbed_model::cluster::InFlightMessage;
 use seedbed_model::cluster::recorder::Contents;
-use seedbed_protocols::inspect::{Inspect, Positions, Role};
 use seedbed_sim::{ChunkedVec, EventId, Instant, NodeId, NodeState, RecordKind, Span, WallTime};
 use seedbed_view::view::{
     self, FaultView, LogLine, MessageView, NodeView, OperationState, OperationView, View, Window,

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use seedbed_scenarios::import::Format;
+use seedbed_import::Format;
 
 /// Returns the answer that `seedbed check FILE` would give, or its error message for the file.
 fn judged(file: &str, text: impl AsRef<[u8]>, asked: &str, terms: Terms) -> Result<Answer, String> {

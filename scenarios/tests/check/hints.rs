@@ -205,7 +205,7 @@ fn the_header_says_how_sets_merge() {
 {"process":1,"type":"invoke","f":"remove","key":"s","value":1}
 {"process":1,"type":"ok","node":"b"}"#;
     let finals = br#"{"replicas":[{"name":"a","contents":{"s":[1]}}]}"#;
-    let finals = seedbed_scenarios::import::read_finals("f.json", finals).expect("final contents");
+    let finals = seedbed_import::read_finals("f.json", finals).expect("final contents");
     let with = |sets: &str| format!("{{\"schema\":1,\"events\":4,\"sets\":\"{sets}\"}}\n{events}");
     let verdict = |text: &str| answer(text, Some(&finals), "durability").verdict();
     assert_eq!(verdict(events), Verdict::Violated);

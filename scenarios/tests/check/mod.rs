@@ -3,13 +3,13 @@
 mod formats;
 mod hints;
 
-use seedbed_scenarios::check::*;
-use seedbed_scenarios::checkers::{
+use seedbed_checkers::checkers::{
     FinalState, InitialState, Model, Order, Setting, Terms, Unsupported,
 };
-use seedbed_scenarios::history::Place;
-use seedbed_scenarios::import::{Hints, read};
+use seedbed_checkers::history::Place;
+use seedbed_import::{Hints, read};
 use seedbed_sim::Span;
+use seedbed_tools::check::*;
 
 /// A history in which one session reads 2 and then 1, although the other session wrote 1 first.
 const BACKWARDS: &str = r#"{"process":0,"type":"invoke","f":"write","key":"x","value":1}
@@ -129,7 +129,7 @@ fn a_ladder_falls_if_anything_in_it_does() {
 
 #[test]
 fn final_contents_are_judged_where_they_are_given_and_undecided_else() {
-    let finals = seedbed_scenarios::import::read_finals(
+    let finals = seedbed_import::read_finals(
         "f.json",
         br#"{"replicas":[{"name":"n1","contents":{"x":2}},{"name":"n2","contents":{"x":1}}]}"#,
     );

@@ -2,14 +2,14 @@
 //! with the settings.
 
 use crate::runs::{changed, holds, run, text};
-use seedbed_scenarios::file::edit;
-use seedbed_scenarios::report::Report;
+use seedbed_model::file::edit;
+use seedbed_report::Report;
 use seedbed_test_size::size;
 
 /// Returns the value of one of a replica's measures. Measures are stored either as whole numbers or
 /// in thousandths.
 fn measured(report: &Report, node: &str, measure: &str) -> f64 {
-    use seedbed_scenarios::report::Number;
+    use seedbed_report::Number;
     let mut replicas = report.storage.iter();
     let replica = replicas.find(|it| it.node == node).expect("a replica");
     match replica.measures.get(measure) {

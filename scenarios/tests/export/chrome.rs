@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use seedbed_scenarios::export::chrome;
-use seedbed_scenarios::session::Session;
-use seedbed_scenarios::trace::What;
+use seedbed_model::trace::What;
+use seedbed_session::Session;
 use seedbed_test_size::chosen;
+use seedbed_tools::export::chrome;
 use serde_json::Value;
 
 use super::finished;

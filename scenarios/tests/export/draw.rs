@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use roxmltree::{Document, Node};
-use seedbed_scenarios::draw::{Around, DrawError, Frame, Theme, choose, svg, timeline};
-use seedbed_scenarios::session::Session;
+use seedbed_session::Session;
 use seedbed_sim::Instant;
 use seedbed_test_size::{chosen, size};
+use seedbed_tools::draw::{Around, DrawError, Frame, Theme, choose, svg, timeline};
 
 use super::{finished, finished_file};
 
@@ -276,7 +276,7 @@ fn a_crash_is_a_hatched_stretch_and_what_is_lost_ends_in_a_cross() {
 
 #[test]
 fn faults_of_links_and_of_nodes_are_told_apart_by_where_they_stand() {
-    let text = seedbed_scenarios::catalog::find("ddia/5-3")
+    let text = seedbed_model::catalog::find("ddia/5-3")
         .expect("in the catalog")
         .text;
     let faults = r#"
@@ -413,7 +413,7 @@ fn windows_that_make_no_sense_are_refused() {
 
 #[test]
 fn what_people_write_into_files_can_not_break_the_picture() {
-    let text = seedbed_scenarios::catalog::find("ddia/5-3")
+    let text = seedbed_model::catalog::find("ddia/5-3")
         .expect("in the catalog")
         .text;
     let nasty = text

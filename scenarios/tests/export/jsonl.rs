@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::export::jsonl;
-use seedbed_scenarios::session::Session;
+use seedbed_session::Session;
+use seedbed_tools::export::jsonl;
 use serde_json::Value;
 
 use super::finished_file;
@@ -18,7 +18,7 @@ fn written(session: &dyn Session) -> String {
 /// Returns a run with nearly every kind of event, including crashes, pauses, both kinds of cut, and
 /// loss.
 fn eventful() -> Box<dyn Session> {
-    let text = seedbed_scenarios::catalog::find("lag/crash-catch-up")
+    let text = seedbed_model::catalog::find("lag/crash-catch-up")
         .expect("in the catalog")
         .text;
     let faults = r#"

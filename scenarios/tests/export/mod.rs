@@ -6,8 +6,8 @@ mod draw;
 mod events;
 mod jsonl;
 
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::{catalog, file};
+use seedbed_model::{catalog, file};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 
 /// Runs a scenario from the catalog to its end.

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use seedbed_scenarios::history::Operation;
-use seedbed_scenarios::report::Report;
+use seedbed_checkers::history::Operation;
+use seedbed_report::Report;
 use seedbed_sim::Instant;
 use seedbed_test_size::size;
 

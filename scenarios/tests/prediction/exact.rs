@@ -3,8 +3,8 @@
 use seedbed_sim::Span;
 
 use super::{all, find, latencies, latency, quorum, report};
-use seedbed_scenarios::prediction::{Latencies, Quorums};
 use seedbed_test_size::size;
+use seedbed_tools::prediction::{Latencies, Quorums};
 
 /// Returns the probability of a stale read with three replicas and `r = w = 1`. All latencies are
 /// exponential. The write latency W has a mean of 1/`rate`, and the others have a mean of 1.
@@ -94,7 +94,7 @@ fn fixed_latencies_give_fixed_answers() {
         let prediction = find(&report, r, w);
         let is_always = |percentiles: &[_], micros| {
             let mut percentiles = percentiles.iter();
-            percentiles.all(|it: &seedbed_scenarios::prediction::Percentile| {
+            percentiles.all(|it: &seedbed_tools::prediction::Percentile| {
                 it.value == Span::from_micros(micros)
             })
         };

@@ -3,8 +3,8 @@
 use seedbed_sim::{Seed, Span};
 
 use super::{LNKD_DISK, LNKD_SSD, all, latencies, quorum, report};
-use seedbed_scenarios::prediction::{Experiment, Model, Quorums, Report, Sites, Tally};
 use seedbed_test_size::size;
+use seedbed_tools::prediction::{Experiment, Model, Quorums, Report, Sites, Tally};
 
 /// Adds measurements to the report by simulating `writes` writes for each quorum.
 fn measured(mut report: Report, writes: u64) -> Report {

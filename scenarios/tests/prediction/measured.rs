@@ -2,7 +2,7 @@
 
 use seedbed_sim::Span;
 
-use seedbed_scenarios::prediction::{Latency, LatencyFile};
+use seedbed_tools::prediction::{Latency, LatencyFile};
 
 fn read(bytes: &[u8]) -> Latency {
     Latency::from_file("w.txt", bytes).unwrap_or_else(|error| panic!("{error}"))

@@ -10,7 +10,7 @@ mod published;
 
 use seedbed_sim::Seed;
 
-use seedbed_scenarios::prediction::{
+use seedbed_tools::prediction::{
     Latencies, Latency, Model, Prediction, Quorum, Quorums, Report, Tally,
 };
 

@@ -4,8 +4,8 @@ use seedbed_sim::Seed;
 use serde_json::Value;
 
 use super::{LNKD_DISK, LNKD_SSD, all, latencies, quorum, report};
-use seedbed_scenarios::draw::Theme;
-use seedbed_scenarios::prediction::{
+use seedbed_tools::draw::Theme;
+use seedbed_tools::prediction::{
     Latency, Model, Quorum, Quorums, REPLICAS_MAX, Report, SAMPLES_MAX,
 };
 

@@ -7,7 +7,7 @@ use seedbed_sim::{Distribution, Seed, Span};
 use seedbed_test_size as size;
 
 use super::{all, find, report};
-use seedbed_scenarios::prediction::{Latencies, Latency, Model, Quorum, Quorums, Report, Tally};
+use seedbed_tools::prediction::{Latencies, Latency, Model, Quorum, Quorums, Report, Tally};
 
 fn any_latency() -> impl Strategy<Value = Latency> {
     let micros = |range: Range<u64>| range.prop_map(Span::from_micros);

@@ -6,8 +6,8 @@
 use seedbed_sim::Span;
 
 use super::{LNKD_DISK, LNKD_SSD, all, find, latencies, quorum, report};
-use seedbed_scenarios::prediction::{Percentile, Report};
 use seedbed_test_size::size;
+use seedbed_tools::prediction::{Percentile, Report};
 
 /// A row of published results. It holds `r`, `w` and three times in milliseconds: the 99.9th
 /// percentile read latency, the 99.9th percentile write latency, and the time after which 99.9% of

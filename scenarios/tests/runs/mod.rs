@@ -1,9 +1,9 @@
 //! Helpers that run scenarios for these tests.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_model::catalog;
+use seedbed_model::file;
+use seedbed_report::Report;
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 
 pub(crate) fn run(text: &str, seed: u64) -> Report {

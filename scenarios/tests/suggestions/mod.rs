@@ -2,8 +2,8 @@
 
 use crate::catalog::SEEDS;
 use crate::runs::{changed, finished, holds, run, text};
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::trace::{TraceEvent, What};
+use seedbed_model::trace::{TraceEvent, What};
+use seedbed_report::Report;
 use seedbed_sim::Instant;
 use seedbed_test_size as size;
 

@@ -4,10 +4,10 @@
 use std::panic::resume_unwind;
 
 use seedbed_madsim::run;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::parse;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{Keep, open};
+use seedbed_model::catalog;
+use seedbed_model::file::parse;
+use seedbed_report::Report;
+use seedbed_session::{Keep, open};
 use seedbed_sim::{Instant, Kind, MessageFate, MessageName, NodeId, ScheduledMessage, Seed};
 use seedbed_test_size::chosen;
 

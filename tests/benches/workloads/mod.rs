@@ -5,8 +5,8 @@ pub(crate) mod ping_pong;
 pub(crate) mod quorum;
 pub(crate) mod replicated_store;
 
-use seedbed_protocols::replication::single_leader::Node;
-use seedbed_protocols::storage::EngineKind;
+use seedbed_single_leader::Node;
+use seedbed_storage::EngineKind;
 use seedbed_sim::{Instant, Process, Span, TraceLevel, World};
 
 use replicated_store::Work;

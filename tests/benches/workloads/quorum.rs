@@ -8,7 +8,7 @@
 //! nothing is repaired.
 
 use bytes::Bytes;
-use seedbed_protocols::storage::{Engine, EngineKind, EngineOptions, open_engine};
+use seedbed_storage::{Engine, EngineKind, EngineOptions, open_engine};
 use seedbed_sim::{
     ClockConfig, Context, Datum, Disk, DiskConfig, Distribution, Halt, Instant, Kind, LinkSpec,
     NetworkSpec, NodeId, NodeSpec, PathKey, Payload, Process, RequestId, Seed, Span, SyncTicket,

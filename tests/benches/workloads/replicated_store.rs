@@ -2,9 +2,9 @@
 //! with timeouts, and 1 to 10 ms of latency.
 
 use bytes::Bytes;
-use seedbed_protocols::kv;
-use seedbed_protocols::replication::single_leader::{Config, Node, Routing, Settings};
-use seedbed_protocols::storage::EngineKind;
+use seedbed_base::kv;
+use seedbed_single_leader::{Config, Node, Routing, Settings};
+use seedbed_storage::EngineKind;
 use seedbed_sim::{
     ClockConfig, DiskConfig, Distribution, EventId, Instant, LinkSpec, NetworkSpec, NodeId,
     NodeSpec, Observer, Outcome, PathKey, RequestId, Seed, Span, TraceLevel, World, WorldSpec,

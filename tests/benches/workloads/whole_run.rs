@@ -1,6 +1,6 @@
 //! The unit in which forks, seeks and shrinking have their goals.
 
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 /// Returns the CPU seconds of one run of `lag/generated-load`, as a sweep makes it.

@@ -1,7 +1,7 @@
 //! Runs Seedbed's processes as madsim tasks, using the `seedbed_madsim` host.
 
 use seedbed_madsim::{Cluster, ClusterSpec, on_fresh_thread};
-use seedbed_protocols::storage::EngineKind;
+use seedbed_storage::EngineKind;
 use seedbed_sim::{NodeId, Process, Seed, Span, TraceLevel, WorldSpec};
 
 use crate::ping_pong::{self, Ball};

@@ -26,7 +26,7 @@ mod on_turmoil;
 use std::time::Duration;
 
 use cpu_time::ProcessTime;
-use seedbed_protocols::storage::EngineKind;
+use seedbed_storage::EngineKind;
 use seedbed_sim::{EventId, Process, RecordKind, Span, TraceLevel, World};
 
 /// The minimum number of messages that a run handles on each of the simulators being compared.

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use madsim::net::Endpoint;
 use madsim::runtime::{Handle, NodeHandle, Runtime};
-use seedbed_protocols::storage::{Engine, memory::MemoryEngine};
+use seedbed_storage::Engine;
+use seedbed_storage::memory::MemoryEngine;
 use seedbed_sim::{DiskConfig, SimDisk};
 
 use crate::quorum::{Client, Message, REPLICAS, answer};

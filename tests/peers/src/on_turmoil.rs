@@ -6,7 +6,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes};
-use seedbed_protocols::storage::{Engine, memory::MemoryEngine};
+use seedbed_storage::Engine;
+use seedbed_storage::memory::MemoryEngine;
 use seedbed_sim::{DiskConfig, SimDisk};
 use turmoil::net::UdpSocket;
 

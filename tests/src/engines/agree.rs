@@ -6,11 +6,11 @@
 //! copies by log shipping, and reopening. Every result is compared with the map's.
 
 use bytes::Bytes;
-use seedbed_protocols::storage::{
+use seedbed_sim::{DiskConfig, Seed, SimDisk, Stream};
+use seedbed_storage::{
     Bounds, CATALOG, Engine, EngineError, EngineKind, EngineOptions, Lsn, Planted, Row,
     ScanDirection, SnapshotId, open_engine,
 };
-use seedbed_sim::{DiskConfig, Seed, SimDisk, Stream};
 
 use super::workload::{Mix, apply, tiny_options};
 use super::{Model, Violation, content, difference};
@@ -87,7 +87,7 @@ pub fn round(field: Field, seed: u64, steps: usize) -> Result<u64, Violation> {
 
 /// The action that one step applies to all engines.
 enum Action {
-    Write(Vec<seedbed_protocols::storage::Change>),
+    Write(Vec<seedbed_storage::Change>),
     Get(Bytes, Option<usize>),
     Scan(Scan),
     Snapshot,

@@ -3,10 +3,10 @@
 //! The harness is in `scenarios`, because the `seedbed store crash` command also uses it. This
 //! module adds histories that run only on simulated disks, and engines with planted bugs.
 
-use seedbed_protocols::storage::{EngineKind, Planted};
 use seedbed_sim::{RecordingDisk, Seed, Stream, Syncs};
+use seedbed_storage::{EngineKind, Planted};
 
-pub use seedbed_scenarios::store::crash::{History, Stage, check_image, check_opened, slow_disk};
+pub use seedbed_store::store::crash::{History, Stage, check_image, check_opened, slow_disk};
 
 use super::workload::tiny_options;
 use super::{Subject, Violation};

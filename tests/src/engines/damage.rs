@@ -15,11 +15,11 @@ use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use memchr::memmem;
-use seedbed_protocols::storage::lsm::{Compression, LsmOptions};
-use seedbed_protocols::storage::{BTreeOptions, Durability, EngineKind, EngineOptions, Planted};
-use seedbed_scenarios::store::rows::KeyValue;
-use seedbed_scenarios::store::{Opening, Range, Store, StoreError};
 use seedbed_sim::{Disk, DiskConfig, OpenMode, Seed, SimDisk, Stream};
+use seedbed_storage::lsm::{Compression, LsmOptions};
+use seedbed_storage::{BTreeOptions, Durability, EngineKind, EngineOptions, Planted};
+use seedbed_store::store::rows::KeyValue;
+use seedbed_store::store::{Opening, Range, Store, StoreError};
 
 use super::workload::tiny_options;
 use super::{Model, Violation, difference};

@@ -6,11 +6,11 @@
 //! or the engine reports that it is poisoned and must be reopened. The engine must continue to work
 //! once the fault ends, and every write acknowledged as durable must survive a crash.
 
-use seedbed_protocols::storage::{Durability, EngineError, EngineKind, Planted};
 use seedbed_sim::{
     Chance, CrashImages, CrashPolicy, Disk, DiskCounters, DiskError, DiskFault, DiskFaultKind,
     FaultId, FileHandle, FilePattern, NodeId, OpenMode, Seed, SimDisk, Spent, Stream, SyncTicket,
 };
+use seedbed_storage::{Durability, EngineError, EngineKind, Planted};
 
 use super::crash::{check_image, check_opened, slow_disk};
 use super::workload::{Mix, apply, tiny_options};
@@ -242,7 +242,7 @@ impl Run {
         Ok(run)
     }
 
-    fn begin(&mut self, batch: &[seedbed_protocols::storage::Change]) {
+    fn begin(&mut self, batch: &[seedbed_storage::Change]) {
         let mut next = self.states.last().expect("the empty one").clone();
         apply(&mut next, batch);
         self.states.push(next);
@@ -309,7 +309,7 @@ impl Run {
     /// Performs one operation and returns whether the engine is poisoned.
     fn step(
         &mut self,
-        engine: &mut dyn seedbed_protocols::storage::Engine,
+        engine: &mut dyn seedbed_storage::Engine,
         disk: &mut FaultyDisk,
         random: &mut Stream,
         step: usize,
@@ -364,7 +364,7 @@ impl Run {
 
     fn check_unharmed(
         &self,
-        engine: &mut dyn seedbed_protocols::storage::Engine,
+        engine: &mut dyn seedbed_storage::Engine,
         disk: &mut FaultyDisk,
     ) -> Result<(), Violation> {
         let found = content(engine, disk, None, usize::MAX);

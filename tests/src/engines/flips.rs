@@ -1,10 +1,8 @@
 //! Flips one bit in each byte of a small store. The engine must return the correct result or a
 //! typed error, never a wrong result.
 
-use seedbed_protocols::storage::{
-    Durability, Engine, EngineError, EngineKind, EngineOptions, Planted,
-};
 use seedbed_sim::{Disk, OpenMode, Seed, SimDisk, Stream};
+use seedbed_storage::{Durability, Engine, EngineError, EngineKind, EngineOptions, Planted};
 use seedbed_test_size::size;
 
 use super::crash::slow_disk;

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! - `crash`: every kind of state that a crash may leave, at every operation of a history and of
-//!   each recovery. The harness is in `seedbed_scenarios::store::crash`, because the
+//!   each recovery. The harness is in `seedbed_store::store::crash`, because the
 //!   `seedbed store crash` command needs it too. It includes histories, their checks, the workload
 //!   with very small size settings, and a real directory alongside the simulated disk.
 //! - `errors`: I/O errors and a full disk at each operation, both transient and permanent.
@@ -28,11 +28,9 @@ pub mod flips;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use seedbed_protocols::storage::{CATALOG, EngineEntry, EngineKind};
+use seedbed_storage::{CATALOG, EngineEntry, EngineKind};
 
-pub use seedbed_scenarios::store::crash::{
-    Model, Subject, Violation, content, difference, workload,
-};
+pub use seedbed_store::store::crash::{Model, Subject, Violation, content, difference, workload};
 
 /// Returns the engines that store their contents on disk.
 pub fn durable() -> impl Iterator<Item = &'static EngineEntry> {

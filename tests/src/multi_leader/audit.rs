@@ -12,13 +12,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_protocols::kv::{Operation, Reply};
-use seedbed_protocols::replication::log::Call;
-use seedbed_protocols::replication::multi_leader::{
-    Asked, Change, Message, Node, Note, Replica, Settings,
-};
-use seedbed_protocols::versioning::{Dot, VersionVector};
-use seedbed_scenarios::file::model::Writes;
+use seedbed_base::kv::{Operation, Reply};
+use seedbed_base::replication::log::Call;
+use seedbed_crdt::versioning::{Dot, VersionVector};
+use seedbed_model::file::model::Writes;
+use seedbed_multi_leader::{Asked, Change, Message, Node, Note, Replica, Settings};
 use seedbed_sim::{EventId, Instant, NodeId, Observer, Outcome, RequestId, World};
 
 use super::model;

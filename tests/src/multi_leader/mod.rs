@@ -2,7 +2,7 @@
 //!
 //! A history reveals too little about a multi-leader cluster. Merged values were not written by any
 //! client, and a discarded write looks like an overwritten one. These storms therefore run on a
-//! [host](seedbed_scenarios::session::host) that also observes every message and note. An audit
+//! [host](seedbed_session::host) that also observes every message and note. An audit
 //! (`audit.rs`) compares these observations with a model of the conflict rule (`model.rs`). The
 //! usual checkers also examine the history, where they apply. The faults are those of the
 //! `several-leaders` mode, which includes every kind of fault that does not damage durable data.
@@ -11,12 +11,12 @@ mod audit;
 mod host;
 mod model;
 
-use seedbed_protocols::replication::multi_leader::Planted;
-use seedbed_protocols::replication::multi_leader::topology::Shape;
-use seedbed_scenarios::families::Protocol;
-use seedbed_scenarios::file::model::Writes;
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::promises::{self, Mode};
+use seedbed_model::families::Protocol;
+use seedbed_model::file::model::Writes;
+use seedbed_model::file::{self, Scenario};
+use seedbed_model::promises::{self, Mode};
+use seedbed_multi_leader::Planted;
+use seedbed_multi_leader::topology::Shape;
 use seedbed_sim::{LinkKind, Seed, Span, Stream};
 
 pub use audit::{Counts, Violation};

@@ -2,11 +2,9 @@
 //! conflict rule. The result does not depend on the order of arrival.
 
 use bytes::Bytes;
-use seedbed_protocols::kv::Content;
-use seedbed_protocols::replication::multi_leader::{
-    Change, Conflicts, HandlerRuns, Settings, Update,
-};
-use seedbed_protocols::versioning::{Dot, VersionVector};
+use seedbed_base::kv::Content;
+use seedbed_crdt::versioning::{Dot, VersionVector};
+use seedbed_multi_leader::{Change, Conflicts, HandlerRuns, Settings, Update};
 
 /// The result of applying a conflict rule to a key's changes.
 pub(super) struct Resolution {

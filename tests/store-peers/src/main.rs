@@ -25,7 +25,7 @@ mod work;
 use std::process::ExitCode;
 
 use anyhow::{Context, bail};
-use seedbed_protocols::storage::EngineKind;
+use seedbed_storage::EngineKind;
 
 use subject::Make;
 use work::{Figures, Plan};

@@ -3,9 +3,7 @@
 use std::path::Path;
 
 use bytes::Bytes;
-use seedbed_protocols::storage::{
-    Bounds, Change, Engine, EngineKind, EngineOptions, Row as Found, ScanDirection, open_engine,
-};
+use seedbed_storage::{Bounds, Change, Engine, EngineKind, EngineOptions, Row as Found, ScanDirection, open_engine};
 use seedbed_sim::FileDisk;
 
 use crate::subject::{Row, Subject};

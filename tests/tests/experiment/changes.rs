@@ -1,8 +1,8 @@
 //! Tests of changes to faults, messages and operations.
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::experiment::{Change, MessageAction, operation_examples};
-use seedbed_scenarios::nemesis::all_kinds;
+use seedbed_explain::experiment::{Change, MessageAction, operation_examples};
+use seedbed_model::catalog::CATALOG;
+use seedbed_model::nemesis::all_kinds;
 use seedbed_sim::{Fault, FaultId, Instant, NodeId, Span};
 use seedbed_test_size as size;
 

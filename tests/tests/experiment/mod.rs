@@ -6,11 +6,11 @@ mod outcomes;
 mod random;
 mod settings;
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::{Applied, Change, Variant};
-use seedbed_scenarios::session::{Keep, Session};
-use seedbed_scenarios::view::{View, Window};
+use seedbed_explain::experiment::{Applied, Change, Variant};
+use seedbed_model::catalog;
+use seedbed_session::{Keep, Session};
 use seedbed_sim::{Instant, NodeId, Seed};
+use seedbed_view::view::{View, Window};
 
 /// A scenario variant and its run, in the form that the lab stores them.
 struct Branch {

@@ -1,14 +1,14 @@
 //! Saving, comparing and hosting branches.
 
-use seedbed_scenarios::experiment::SavedAs;
-use seedbed_scenarios::experiment::{Change, Variant, compare};
-use seedbed_scenarios::file::model::ExpectedVerdict;
-use seedbed_scenarios::search::shrink::{Lab, OneByOne, shrink};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::host::{Host, Hosted, Staged, stage};
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::view::{PairView, Trend};
+use seedbed_explain::experiment::SavedAs;
+use seedbed_explain::experiment::{Change, Variant, compare};
+use seedbed_explain::search::shrink::{Lab, OneByOne, shrink};
+use seedbed_explain::search::why;
+use seedbed_model::file::model::ExpectedVerdict;
+use seedbed_session::host::{Host, Hosted, Staged, stage};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::{Instant, Seed};
+use seedbed_view::view::{PairView, Trend};
 
 use super::{Branch, from_now, small, strings};
 

@@ -1,13 +1,13 @@
 //! Random sequences of the changes that the lab offers.
 
-use seedbed_scenarios::experiment::SavedAs;
+use seedbed_explain::experiment::SavedAs;
 use std::ops::Range;
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::experiment::{Change, MessageAction, compare, operation_examples};
-use seedbed_scenarios::file::edit;
-use seedbed_scenarios::nemesis::all_kinds;
-use seedbed_scenarios::search::why;
+use seedbed_explain::experiment::{Change, MessageAction, compare, operation_examples};
+use seedbed_explain::search::why;
+use seedbed_model::catalog::CATALOG;
+use seedbed_model::file::edit;
+use seedbed_model::nemesis::all_kinds;
 use seedbed_sim::{Seed, Span, Stream};
 use seedbed_test_size as size;
 

@@ -1,6 +1,6 @@
 //! Settings that change during a run.
 
-use seedbed_scenarios::file;
+use seedbed_model::file;
 use seedbed_sim::{Instant, Span};
 
 use super::{Branch, from_now, small};

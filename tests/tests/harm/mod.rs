@@ -8,8 +8,8 @@ mod runs;
 use std::fmt::Write as _;
 use std::sync::Mutex;
 
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_explain::search::why;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 use seedbed_tests::runs::{open_text, parse};

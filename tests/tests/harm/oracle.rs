@@ -1,9 +1,9 @@
 //! Decides whether something acknowledged was lost, by searching the bytes that the nodes hold for
 //! the values that clients sent. It uses no checker and no measure.
 
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::history::Completion;
-use seedbed_scenarios::session::Session;
+use seedbed_checkers::history::Completion;
+use seedbed_model::file::Scenario;
+use seedbed_session::Session;
 use seedbed_sim::NodeId;
 
 use super::runs::{CELLS, QUIET, Run, Work};

@@ -1,8 +1,8 @@
 //! Placement, rebalancing, routing and queries, as measured in runs, and the errors for wrong files.
 
-use seedbed_protocols::partitioning::Planted;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::edit;
+use seedbed_model::catalog;
+use seedbed_model::file::edit;
+use seedbed_partitioning::Planted;
 use seedbed_test_size as size;
 
 use super::storms::storm;

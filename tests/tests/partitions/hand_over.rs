@@ -1,7 +1,7 @@
 //! One move under load, with a crash or a lost message at each of its steps.
 
-use seedbed_protocols::partitioning::Planted;
-use seedbed_scenarios::view::ProtocolSection;
+use seedbed_partitioning::Planted;
+use seedbed_view::view::ProtocolSection;
 
 use super::{CLUSTER, Run, edited};
 

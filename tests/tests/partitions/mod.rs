@@ -5,12 +5,12 @@ mod behaviour;
 mod hand_over;
 mod storms;
 
-use seedbed_protocols::partitioning::Planted;
-use seedbed_scenarios::bounds::{self, Subject};
-use seedbed_scenarios::file::{Scenario, edit};
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::view::ProtocolSection;
+use seedbed_checkers::bounds::{self, Subject};
+use seedbed_model::file::{Scenario, edit};
+use seedbed_partitioning::Planted;
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{RecordKind, Seed};
+use seedbed_view::view::ProtocolSection;
 
 /// A small, busy cluster with short timeouts. The checks are those that a safe cluster passes.
 const CLUSTER: &str = r#"

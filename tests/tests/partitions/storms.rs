@@ -1,7 +1,7 @@
 //! Random moves, splits and merges under every fault that the safe hand-over tolerates.
 
-use seedbed_protocols::partitioning::Planted;
-use seedbed_scenarios::file::Scenario;
+use seedbed_model::file::Scenario;
+use seedbed_partitioning::Planted;
 use seedbed_test_size as size;
 
 use super::{CLUSTER, Run, edited};

@@ -1,7 +1,7 @@
 //! Scenarios of the openCypher Technology Compatibility Kit, run in every layout.
 
+use seedbed_query::{Database, Error, Language, Layout, Options, Rows};
 use seedbed_sim::{DiskConfig, SimDisk};
-use seedbed_workbench::query::{Database, Error, Language, Layout, Options, Rows};
 use serde_json::Value as Json;
 
 use super::cases;

@@ -1,8 +1,8 @@
 //! Replays published graphs of concurrent edits, for which other implementations agree on the final
 //! text.
 
-use seedbed_protocols::crdt::sequence::{Document, InsertionOrder};
-use seedbed_protocols::versioning::ActorId;
+use seedbed_crdt::crdt::sequence::{Document, InsertionOrder};
+use seedbed_crdt::versioning::ActorId;
 use serde_json::Value;
 
 use super::cases;

@@ -3,8 +3,8 @@
 
 use seedbed_encoding::evolve::{Direction, Options, ThriftProtocol, compare, replay};
 use seedbed_encoding::{Schema, Value};
-use seedbed_scenarios::families::upgrade_scenario;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_model::families::upgrade_scenario;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_tests::runs::parse;
 

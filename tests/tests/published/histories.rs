@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_scenarios::check::{self, Asked, Case, Verdict};
-use seedbed_scenarios::checkers::{NullRead, Order, Setting, models};
-use seedbed_scenarios::import::{self, Hints, Imported};
+use seedbed_checkers::checkers::{NullRead, Order, Setting, models};
+use seedbed_import::{self as import, Hints, Imported};
+use seedbed_tools::check::{self, Asked, Case, Verdict};
 use serde_json::Value;
 
 use super::read;

@@ -4,9 +4,9 @@
 //! The data permits three differences, and the simulator needs one: SSI may abort at a later step.
 
 use bytes::Bytes;
-use seedbed_protocols::transactions::{Cause, Command, Isolation, Note, Row, Settings};
 use seedbed_sim::{Instant, RequestId, Span};
 use seedbed_tests::scripted::Cluster;
+use seedbed_transactions::{Cause, Command, Isolation, Note, Row, Settings};
 use serde_json::{Value, json};
 
 /// Each recorded setting, with the isolation that imitates it.

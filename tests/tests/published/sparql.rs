@@ -1,7 +1,7 @@
 //! SPARQL queries with known answers: tests of the W3C, and queries that Oxigraph answered.
 
+use seedbed_query::{Database, Error, Language, Options, Rows};
 use seedbed_sim::{DiskConfig, SimDisk};
-use seedbed_workbench::query::{Database, Error, Language, Options, Rows};
 use serde_json::Value as Json;
 
 use super::{cases, read};

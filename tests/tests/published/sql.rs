@@ -1,10 +1,10 @@
 //! SQL queries with known answers, run in every layout: files of SQLite's sqllogictest, and queries
 //! over generated tables.
 
+use seedbed_query::{Database, Language, Layout, Options, Rows, Value};
 use seedbed_sim::{DiskConfig, SimDisk};
 use seedbed_test_size::size;
 use seedbed_workbench::load::Survey;
-use seedbed_workbench::query::{Database, Language, Layout, Options, Rows, Value};
 use serde_json::Value as Json;
 
 use super::{cases, path, read};

@@ -2,7 +2,7 @@
 //! repository.
 
 use ropey::Rope;
-use seedbed_protocols::ot::{Component, Side, TextOperation};
+use seedbed_crdt::ot::{Component, Side, TextOperation};
 use serde_json::Value;
 
 use super::cases;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_scenarios::check::TransactionAnswer;
-use seedbed_scenarios::checkers::{Budget, Order};
-use seedbed_scenarios::import::{Contents, Hints, Reader};
+use seedbed_checkers::checkers::{Budget, Order};
+use seedbed_import::{Contents, Hints, Reader};
+use seedbed_tools::check::TransactionAnswer;
 use serde_json::Value;
 
 /// Returns the JSON that `seedbed check` prints for a file.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use seedbed_protocols::versioning::{ActorId, DottedVersions, VersionVector};
+use seedbed_crdt::versioning::{ActorId, DottedVersions, VersionVector};
 use serde_json::Value;
 
 use super::read;

@@ -5,10 +5,10 @@ mod scenario;
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::bounds::{self, Subject};
-use seedbed_scenarios::history::Operation;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{Keep, Session, open};
+use seedbed_checkers::bounds::{self, Subject};
+use seedbed_checkers::history::Operation;
+use seedbed_report::Report;
+use seedbed_session::{Keep, Session, open};
 use seedbed_sim::{Instant, Seed};
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use seedbed_protocols::services::Planted;
-use seedbed_scenarios::session::{Keep, open_with_bug};
+use seedbed_services::Planted;
+use seedbed_session::{Keep, open_with_bug};
 use seedbed_sim::{Seed, Stream};
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;

@@ -1,7 +1,7 @@
 //! Tests that each violation is explained, that the proposed change cures it, and that it shrinks.
 
-use seedbed_scenarios::search::shrink::{Lab, OneByOne, shrink};
-use seedbed_scenarios::session;
+use seedbed_explain::search::shrink::{Lab, OneByOne, shrink};
+use seedbed_session as session;
 use seedbed_sim::Seed;
 use seedbed_tests::runs::parse;
 

@@ -3,9 +3,9 @@
 
 use std::ops::RangeInclusive;
 
-use seedbed_scenarios::compare::{self, Comparison};
-use seedbed_scenarios::sweep::Seeds;
+use seedbed_explain::sweep::Seeds;
 use seedbed_test_size as size;
+use seedbed_tools::compare::{self, Comparison};
 
 use super::{measure, run};
 
@@ -82,7 +82,7 @@ fn at_280_requests_a_second_retries_double_the_load_and_nothing_succeeds() {
         .filter(|it| it.invoked_at.as_nanos() > 5_000_000_000);
     assert!(
         later.clone().count() > 10_000 / scale() as usize
-            && !later.any(seedbed_scenarios::history::Operation::is_ok)
+            && !later.any(seedbed_checkers::history::Operation::is_ok)
     );
     assert!((270..=290).contains(&(measure(&*session, "retries") * u64::from(scale()) / 40)));
     let verdicts = session.outcome().verdicts;

@@ -15,8 +15,8 @@ mod retries;
 mod steps;
 mod timeouts;
 
-use seedbed_scenarios::bounds::{self, Measured, Subject};
-use seedbed_scenarios::session::Session;
+use seedbed_checkers::bounds::{self, Measured, Subject};
+use seedbed_session::Session;
 use seedbed_tests::runs::open_text;
 
 /// Returns a scenario in which `statement` is requested ten times a second. `rest` continues the

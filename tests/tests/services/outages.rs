@@ -1,6 +1,6 @@
 //! Runs the book's reconstructions of public post-mortems.
 
-use seedbed_scenarios::file::edit;
+use seedbed_model::file::edit;
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
 use seedbed_tests::sources::read;

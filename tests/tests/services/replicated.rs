@@ -1,6 +1,6 @@
 //! Tests replicated stores and brokers. The rules of logs are those of Kafka's design document.
 
-use seedbed_scenarios::file;
+use seedbed_model::file;
 
 use super::accounting::{assert_cause, assert_violated, report, script};
 use super::{measure, run};

@@ -1,6 +1,6 @@
 //! Tests the durations, comparisons and deletes in the steps of handlers.
 
-use seedbed_protocols::services::{Settings, Step};
+use seedbed_services::{Settings, Step};
 
 use super::accounting::script;
 use super::{measure, run};

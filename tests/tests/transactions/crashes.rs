@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_protocols::transactions::{Commit, Isolation, Planted, Settings, Timestamps};
 use seedbed_sim::{Fault, NodeId, NodeState, Outcome, Span};
 use seedbed_tests::scripted::Cluster;
+use seedbed_transactions::{Commit, Isolation, Planted, Settings, Timestamps};
 
 const BEFORE: &str = "a=10 z=10";
 const AFTER: &str = "a=9 z=11";

@@ -1,8 +1,8 @@
 //! The language of transactions: its results, and its errors.
 
-use seedbed_protocols::transactions::{Program, Settings};
 use seedbed_sim::Outcome;
 use seedbed_tests::scripted::Cluster;
+use seedbed_transactions::{Program, Settings};
 
 /// Runs a transaction on two partitions, and returns its result and the final contents.
 fn run(text: &str) -> String {

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use seedbed_protocols::transactions::Planted;
-use seedbed_scenarios::checkers::Budget;
-use seedbed_scenarios::checkers::isolation::{IsolationAnomaly, check_history};
-use seedbed_scenarios::session::{Keep, open_with_bug};
+use seedbed_checkers::checkers::Budget;
+use seedbed_checkers::checkers::isolation::{IsolationAnomaly, check_history};
+use seedbed_session::{Keep, open_with_bug};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
+use seedbed_transactions::Planted;
 
 use super::designs::{DESIGNS, Design};
 

@@ -4,12 +4,12 @@ mod random;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::report::{Conclusion, Report};
-use seedbed_scenarios::search::hunt::{Hunt, Strategy};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_explain::search::hunt::{Hunt, Strategy};
+use seedbed_explain::search::why;
+use seedbed_model::catalog::CATALOG;
+use seedbed_model::file::Scenario;
+use seedbed_report::{Conclusion, Report};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;

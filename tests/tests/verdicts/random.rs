@@ -1,7 +1,7 @@
 //! Generates small random scenarios from the JSON Schema of the format, so that a new setting is
 //! drawn as soon as it is declared. Each step changes one table, and stays if the file is still valid.
 
-use seedbed_scenarios::file;
+use seedbed_model::file;
 use seedbed_sim::{Seed, Stream};
 use serde_json::{Value, json};
 

@@ -1,9 +1,9 @@
 //! The requests that end every run, and the records that were made without them.
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::programs::{Output, Record, Records};
-use seedbed_scenarios::report::{Conclusion, NarratedReport};
-use seedbed_scenarios::search::hunt::Hunt;
+use seedbed_explain::search::hunt::Hunt;
+use seedbed_model::file;
+use seedbed_programs::{Output, Record, Records};
+use seedbed_report::{Conclusion, NarratedReport};
 use seedbed_sim::Span;
 use serde_json::{Value as Json, json};
 

@@ -1,7 +1,7 @@
 //! The messages for mistakes in programs and in their scenario files.
 
-use seedbed_scenarios::file;
-use seedbed_scenarios::programs::{Output, Problem};
+use seedbed_model::file;
+use seedbed_programs::{Output, Problem};
 use serde_json::Value as Json;
 
 use super::fake::write;

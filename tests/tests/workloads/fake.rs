@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use seedbed_scenarios::programs::{Event, Input, Instance, Output, Program, Tier};
+use seedbed_programs::{Event, Input, Instance, Output, Program, Tier};
 use seedbed_sim::Span;
 use serde_json::{Value as Json, json};
 

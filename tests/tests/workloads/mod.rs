@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use fake::{Design, Fake, write};
-use seedbed_scenarios::experiment::{Change, Variant};
-use seedbed_scenarios::file::{self, Protocols, Scenario};
-use seedbed_scenarios::programs::{Record, Records};
-use seedbed_scenarios::report::NarratedReport;
-use seedbed_scenarios::search::shrink::{self, Lab, OneByOne};
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_explain::experiment::{Change, Variant};
+use seedbed_explain::search::shrink::{self, Lab, OneByOne};
+use seedbed_model::file::{self, Protocols, Scenario};
+use seedbed_programs::{Record, Records};
+use seedbed_report::NarratedReport;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::{Instant, Seed};
 use seedbed_test_size as size;
 use serde_json::{Value as Json, json};
@@ -76,19 +76,14 @@ fn run(scenario: &Scenario, seed: u64) -> NarratedReport {
 /// Returns the checks that do not hold, each with its summary or reason.
 fn failures(report: &NarratedReport) -> Vec<String> {
     let failed = report.verdicts.iter().filter(|it| it.holds != Some(true));
-    let why = |it: &seedbed_scenarios::report::VerdictReport| {
-        it.reason.clone().unwrap_or(it.summary.clone())
-    };
+    let why = |it: &seedbed_report::VerdictReport| it.reason.clone().unwrap_or(it.summary.clone());
     failed
         .map(|it| format!("{}: {}", it.check, why(it)))
         .collect()
 }
 
 /// Runs a correct program whose messages are changed by `damage`.
-fn damaged(
-    workload: &str,
-    damage: fn(Json) -> seedbed_scenarios::programs::Output,
-) -> NarratedReport {
+fn damaged(workload: &str, damage: fn(Json) -> seedbed_programs::Output) -> NarratedReport {
     let fake = Fake {
         damage,
         ..Fake::new(Design::Central)

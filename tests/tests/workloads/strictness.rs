@@ -1,7 +1,7 @@
 //! The faults that the workloads provoke and report, and correct behaviour next to each.
 
-use seedbed_scenarios::programs::{Output, Problem};
-use seedbed_scenarios::report::NarratedReport;
+use seedbed_programs::{Output, Problem};
+use seedbed_report::NarratedReport;
 use seedbed_test_size as size;
 use serde_json::{Value as Json, json};
 

@@ -5,8 +5,8 @@ use automerge::transaction::Transactable;
 use automerge::{AutoCommit, ObjType, ROOT, ReadDoc};
 use diamond_types::list::ListCRDT;
 use diamond_types::list::encoding::ENCODE_FULL;
-use seedbed_protocols::crdt::sequence::{Document, InsertionOrder};
-use seedbed_protocols::versioning::ActorId;
+use seedbed_crdt::crdt::sequence::{Document, InsertionOrder};
+use seedbed_crdt::versioning::ActorId;
 use yrs::updates::decoder::Decode;
 use yrs::{
     ClientID, Doc, GetString, OffsetKind, Options, ReadTxn, StateVector, Text, Transact, Update,

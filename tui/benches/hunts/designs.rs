@@ -1,6 +1,6 @@
 //! Twelve unsafe designs from the textbooks, each with the setting that cures it.
 
-use seedbed_scenarios::file::{self, Scenario};
+use seedbed_model::file::{self, Scenario};
 
 /// A design that violates a check under some faults.
 pub(crate) struct Design {

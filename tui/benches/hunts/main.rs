@@ -10,10 +10,10 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use rayon::prelude::*;
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::search::hunt::{Hunt, Strategy};
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::sweep::{FileHeader, Header, Seeds, Tally, Until};
+use seedbed_explain::search::hunt::{Hunt, Strategy};
+use seedbed_explain::sweep::{FileHeader, Header, Seeds, Tally, Until};
+use seedbed_model::file::Scenario;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 use self::designs::{DESIGNS, Design};

@@ -1,6 +1,6 @@
 #![doc = include_str!("../README.md")]
 //!
-//! The interface draws [views](seedbed_scenarios::view::View) and sends commands. It does not
+//! The interface draws [views](seedbed_view::view::View) and sends commands. It does not
 //! interpret runs itself.
 //!
 //! ```text

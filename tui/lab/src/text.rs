@@ -3,10 +3,10 @@
 use std::fmt::Write;
 
 use ratatui::text::{Line, Span as Piece};
-use seedbed_scenarios::report::{PROGRAM, run_command, shell_word};
-use seedbed_scenarios::visible;
+use seedbed_report::{PROGRAM, run_command, shell_word};
 use seedbed_sim::Instant;
 use seedbed_text::layout::{pad, pad_start};
+use seedbed_text::visible;
 use seedbed_text::wrap::{fill, split};
 
 mod pattern;

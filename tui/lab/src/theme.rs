@@ -9,8 +9,8 @@ use std::str::FromStr;
 
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
-use seedbed_scenarios::view::marks::Sign;
-use seedbed_scenarios::view::{NodeState, OperationState};
+use seedbed_view::view::marks::Sign;
+use seedbed_view::view::{NodeState, OperationState};
 
 /// A colour scheme.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -8,15 +8,15 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use seedbed_scenarios::check;
-use seedbed_scenarios::checkers::{self, Model, Order, models};
-use seedbed_scenarios::compare::Setting;
-use seedbed_scenarios::draw::{Around, Theme};
-use seedbed_scenarios::history::Value;
-use seedbed_scenarios::import;
-use seedbed_scenarios::report::WIDTH_MIN;
-use seedbed_scenarios::sweep::{Seeds, Shard};
+use seedbed_checkers::checkers::{self, Model, Order, models};
+use seedbed_checkers::history::Value;
+use seedbed_explain::sweep::{Seeds, Shard};
+use seedbed_import as import;
+use seedbed_report::WIDTH_MIN;
 use seedbed_sim::Span;
+use seedbed_tools::check;
+use seedbed_tools::compare::Setting;
+use seedbed_tools::draw::{Around, Theme};
 
 use super::{
     compare, course, encoding, exit, explore, predict, program, query, shrink, store, sweep, test,

@@ -1,7 +1,7 @@
-//! The `seedbed b-tree` command, which prints the lessons of [`seedbed_scenarios::b_tree`].
+//! The `seedbed b-tree` command, which prints the lessons of [`seedbed_store::b_tree`].
 
 use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
-use seedbed_scenarios::b_tree;
+use seedbed_store::b_tree;
 
 use super::console::Console;
 use super::exit::Exit;

@@ -7,17 +7,17 @@ use std::time::Instant;
 
 use anyhow::{Context, bail};
 use clap::{Arg, ArgMatches, Command, value_parser};
-use seedbed_scenarios::check::{self, Asked, Case, Judge, TransactionAnswer, Verdict};
-use seedbed_scenarios::checkers::isolation::IsolationLevel;
-use seedbed_scenarios::checkers::{
+use seedbed_checkers::checkers::isolation::IsolationLevel;
+use seedbed_checkers::checkers::{
     Budget, FinalState, InitialState, Model, NullRead, Setting, Terms,
 };
-use seedbed_scenarios::file;
-use seedbed_scenarios::history::{Completion, Operation, Value};
-use seedbed_scenarios::import::{
-    self, Add, Contents, Hints, Imported, ImportedTransactions, Reader,
+use seedbed_checkers::history::{Completion, Operation, Value};
+use seedbed_import::{
+    self as import, Add, Contents, Hints, Imported, ImportedTransactions, Reader,
 };
+use seedbed_model::file;
 use seedbed_text::records::{Framing, Records};
+use seedbed_tools::check::{self, Asked, Case, Judge, TransactionAnswer, Verdict};
 
 use super::Environment;
 use super::arguments::{CheckOptions, Format, Initial};

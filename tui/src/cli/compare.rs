@@ -1,5 +1,5 @@
 //! The `seedbed compare` command, which runs one scenario with several settings at the same seeds.
-//! The comparison logic (designs, pairs and intervals) is in [`seedbed_scenarios::compare`]. This
+//! The comparison logic (designs, pairs and intervals) is in [`seedbed_tools::compare`]. This
 //! module adds the threads, the progress bar and the picture file.
 
 use std::num::NonZeroUsize;
@@ -7,8 +7,8 @@ use std::path::PathBuf;
 
 use anyhow::bail;
 use clap::Args;
-use seedbed_scenarios::compare::{self, Comparison, Design, DesignError, SEEDS_MAX, Setting};
-use seedbed_scenarios::sweep::Seeds;
+use seedbed_explain::sweep::Seeds;
+use seedbed_tools::compare::{self, Comparison, Design, DesignError, SEEDS_MAX, Setting};
 
 use super::arguments::Format;
 use super::draw::PictureFile;

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use indicatif::ProgressBar;
-use seedbed_scenarios::visible;
+use seedbed_text::visible;
 use seedbed_workbench::render;
 
 use super::output::{self, DataOutput, OutputFile};

@@ -1,9 +1,9 @@
-//! The `seedbed disks` command. The model is in [`seedbed_scenarios::disks`].
+//! The `seedbed disks` command. The model is in [`seedbed_tools::disks`].
 
 use anyhow::{anyhow, ensure};
 use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
-use seedbed_scenarios::disks::{Fleet, Placement, Simulation};
 use seedbed_sim::Seed;
+use seedbed_tools::disks::{Fleet, Placement, Simulation};
 use seedbed_workbench::render::{counted, grouped, wrap};
 use serde_json::json;
 

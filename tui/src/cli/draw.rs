@@ -6,9 +6,9 @@ use std::path::Path;
 
 use anyhow::{Context, bail};
 use ratatui::buffer::Buffer;
-use seedbed_scenarios::draw::{self, Around, Frame, Picture, Theme};
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed};
+use seedbed_tools::draw::{self, Around, Frame, Picture, Theme};
 
 use super::Environment;
 use super::arguments::{DrawOptions, ImageFormat};
@@ -246,7 +246,7 @@ impl DrawOptions {
 #[cfg(not(feature = "png"))]
 mod png {
     use anyhow::{Context, anyhow};
-    use seedbed_scenarios::draw::{Picture, Theme};
+    use seedbed_tools::draw::{Picture, Theme};
 
     pub(super) fn encode(_: &Picture, _: Theme) -> anyhow::Result<Vec<u8>> {
         Err(anyhow!("this program was built without the feature `png`"))

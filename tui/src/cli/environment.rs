@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::sync::OnceLock;
 
-use seedbed_scenarios::file::{self, Protocols, Scenario};
-use seedbed_scenarios::programs::Records;
-use seedbed_scenarios::report::shell_word;
+use seedbed_model::file::{self, Protocols, Scenario};
+use seedbed_programs::Records;
+use seedbed_report::shell_word;
 
 use super::program::{Invocation, provide_for};
 use super::source::{Source, read_text};

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Arg, ArgAction, Command};
-use seedbed_scenarios::report::{Conclusion, Status};
+use seedbed_report::{Conclusion, Status};
 
 /// | status | meaning |
 /// |--:|---|

@@ -3,11 +3,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::report::run_command;
-use seedbed_scenarios::search::shrink::Shrunk;
-use seedbed_scenarios::search::{Finding, why};
-use seedbed_scenarios::session::{self, Keep, determinism};
+use seedbed_explain::search::shrink::Shrunk;
+use seedbed_explain::search::{Finding, why};
+use seedbed_model::file::Scenario;
+use seedbed_report::run_command;
+use seedbed_session::{self as session, Keep, determinism};
 use seedbed_sim::Seed;
 use serde_json::{Value, json};
 

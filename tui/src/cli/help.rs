@@ -5,7 +5,7 @@
 use clap::builder::StyledStr;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, CommandFactory};
-use seedbed_scenarios::report::PROGRAM;
+use seedbed_report::PROGRAM;
 
 use super::arguments::Arguments;
 use super::query;

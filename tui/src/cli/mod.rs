@@ -42,11 +42,11 @@ use std::process::ExitCode;
 use anyhow::bail;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory, FromArgMatches};
-use seedbed_scenarios::families::ExternalProtocol;
-use seedbed_scenarios::file::{self, Diagnostic, Protocols, ScenarioErrors};
-use seedbed_scenarios::session::{self, Keep, determinism};
-use seedbed_scenarios::visible;
+use seedbed_model::families::ExternalProtocol;
+use seedbed_model::file::{self, Diagnostic, Protocols, ScenarioErrors};
+use seedbed_session::{self as session, Keep, determinism};
 use seedbed_sim::Seed;
+use seedbed_text::visible;
 
 use crate::crash;
 
@@ -71,7 +71,7 @@ pub fn main_with<P: ExternalProtocol>() -> ExitCode {
 }
 
 fn run(protocols: Protocols) -> ExitCode {
-    seedbed_scenarios::programs::native::run_launcher_if_requested();
+    seedbed_programs::native::run_launcher_if_requested();
     crash::watch_program(protocols.program());
     crash::guard(move || parse_and_perform(protocols))
 }
@@ -352,7 +352,7 @@ fn report(
         let history = session.history();
         file.write(|out| {
             writeln!(out, "{}", history.json_header())?;
-            seedbed_scenarios::check::history_lines(&history, &report.faults)
+            seedbed_tools::check::history_lines(&history, &report.faults)
                 .try_for_each(|line| writeln!(out, "{line}"))
         })?;
     }

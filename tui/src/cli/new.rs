@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::builder::PossibleValuesParser;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use seedbed_scenarios::file::{server_starter_names, starter, starter_names};
+use seedbed_model::file::{server_starter_names, starter, starter_names};
 
 use super::exit::Exit;
 use super::output::{OutputFile, print_file};

@@ -9,7 +9,8 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
-use seedbed_scenarios::{report, visible};
+use seedbed_report as report;
+use seedbed_text::visible;
 
 use super::arguments::Format;
 use super::draft::Draft;

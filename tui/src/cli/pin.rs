@@ -1,9 +1,9 @@
 //! The `seedbed run --pin` option, which writes what a run did into its file's expectations.
 
 use anyhow::bail;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::report::shell_word;
-use seedbed_scenarios::session::Keep;
+use seedbed_explain::experiment::Variant;
+use seedbed_report::shell_word;
+use seedbed_session::Keep;
 use seedbed_sim::Seed;
 
 use super::exit::Exit;

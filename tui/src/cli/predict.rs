@@ -1,5 +1,5 @@
 //! The `seedbed predict` command, which uses message latencies to predict how likely a read is to
-//! return the latest write. The model is in [`seedbed_scenarios::prediction`]. This module adds the
+//! return the latest write. The model is in [`seedbed_tools::prediction`]. This module adds the
 //! threads and the file handling.
 
 use std::num::NonZeroUsize;
@@ -8,11 +8,11 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, bail};
 use clap::Args;
-use seedbed_scenarios::prediction::{
+use seedbed_sim::{Seed, Span};
+use seedbed_tools::prediction::{
     Experiment, Latencies, Latency, LatencyFile, MEASURED_BYTES_MAX, Model, Quorum, Quorums,
     Report, Sites, Tally, WRITES_MAX,
 };
-use seedbed_sim::{Seed, Span};
 
 use super::arguments::{self, Format};
 use super::draw::PictureFile;

@@ -10,10 +10,10 @@ use std::sync::Arc;
 use anyhow::{Context, anyhow, bail};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, ArgGroup, ArgMatches, Args, Command, FromArgMatches};
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::programs::{Problem, Program, Record, Records, Tier, native};
-use seedbed_scenarios::report::{NarratedReport, shell_word};
-use seedbed_scenarios::visible;
+use seedbed_model::file::Scenario;
+use seedbed_programs::{Problem, Program, Record, Records, Tier, native};
+use seedbed_report::{NarratedReport, shell_word};
+use seedbed_text::visible;
 
 use super::output::tell;
 use super::source::Source;

@@ -1,5 +1,5 @@
 //! The `seedbed rehearse` command, which adds files and threads to
-//! [`seedbed_scenarios::rehearsal`], and `show --plain`.
+//! [`seedbed_tools::rehearsal`], and `show --plain`.
 
 use std::io::{self, IsTerminal, Write};
 use std::num::NonZeroUsize;
@@ -8,14 +8,14 @@ use std::path::PathBuf;
 use anyhow::{Context, Error, anyhow, bail};
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::compare::SEEDS_MAX;
-use seedbed_scenarios::file::{self, edit};
-use seedbed_scenarios::profiles::Profile;
-use seedbed_scenarios::rehearsal::{self, Members, Rehearsal, RehearsalError};
-use seedbed_scenarios::report::shell_word;
-use seedbed_scenarios::sweep::Seeds;
+use seedbed_explain::sweep::Seeds;
+use seedbed_model::catalog;
+use seedbed_model::file::{self, edit};
+use seedbed_profiles::Profile;
+use seedbed_report::shell_word;
 use seedbed_sim::Span;
+use seedbed_tools::compare::SEEDS_MAX;
+use seedbed_tools::rehearsal::{self, Members, Rehearsal, RehearsalError};
 
 use super::arguments::Format;
 use super::environment::read_unquoted;

@@ -1,13 +1,13 @@
 //! The `seedbed run --set` option, which runs a scenario with changed settings and reports what the
 //! change fixed or broke.
 
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::lesson::{Effects, Figures, Presentation};
-use seedbed_scenarios::programs::Records;
-use seedbed_scenarios::report::{ChangedRun, NarratedReport};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::sweep::Settings;
+use seedbed_explain::lesson::{Effects, Figures, Presentation};
+use seedbed_explain::search::why;
+use seedbed_explain::sweep::Settings;
+use seedbed_model::file::{self, Scenario};
+use seedbed_programs::Records;
+use seedbed_report::{ChangedRun, NarratedReport};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 
 use super::Environment;

@@ -10,11 +10,11 @@ use std::time::{Duration, Instant};
 use anyhow::bail;
 use clap::Args;
 use indicatif::ProgressBar;
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::programs::RecordCache;
-use seedbed_scenarios::search::shrink::{self, Lab, ShrinkError, Size, Watch};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_explain::search::shrink::{self, Lab, ShrinkError, Size, Watch};
+use seedbed_explain::search::why;
+use seedbed_model::file::Scenario;
+use seedbed_programs::RecordCache;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 use super::arguments::Format;

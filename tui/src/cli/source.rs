@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::bail;
-use seedbed_scenarios::file::{self, FILE_BYTES_MAX, Scenario};
-use seedbed_scenarios::{catalog, encoding};
+use seedbed_model::catalog;
+use seedbed_model::file::{self, FILE_BYTES_MAX, Scenario};
+use seedbed_text::encoding;
 
 use super::Environment;
 

@@ -3,8 +3,8 @@
 
 use std::io::{self, Write};
 
-use seedbed_scenarios::export::{chrome, jsonl};
-use seedbed_scenarios::session::Session;
+use seedbed_session::Session;
+use seedbed_tools::export::{chrome, jsonl};
 
 use super::arguments::TraceFormat;
 

@@ -15,8 +15,8 @@ use std::thread;
 
 use anyhow::Context;
 use rayon_core::{ThreadPool, ThreadPoolBuilder};
-use seedbed_scenarios::search::shrink::Hands;
-use seedbed_scenarios::sweep::{Order, Ordered, Seeds, Until};
+use seedbed_explain::search::shrink::Hands;
+use seedbed_explain::sweep::{Order, Ordered, Seeds, Until};
 
 use seedbed_lab::host::Job;
 
@@ -225,8 +225,8 @@ impl SeedQueue {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seedbed_scenarios::sweep::Ran;
-    use seedbed_scenarios::sweep::{Line, Measures};
+    use seedbed_explain::sweep::Ran;
+    use seedbed_explain::sweep::{Line, Measures};
     use std::sync::atomic::AtomicU64;
 
     fn ran(seed: u64, failing: bool) -> Ran {

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
-use seedbed_scenarios::{catalog, file};
+use seedbed_model::{catalog, file};
 use seedbed_test_size::size;
 use serde_json::Value;
 

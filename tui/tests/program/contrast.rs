@@ -2,8 +2,8 @@
 
 use ratatui::style::Color;
 use roxmltree::{Document, Node};
-use seedbed::picture;
-use seedbed_scenarios::file;
+use seedbed_lab::picture;
+use seedbed_model::file;
 
 use crate::bench::Bench;
 

@@ -4,7 +4,7 @@
 use std::fs;
 use std::process::Command;
 
-use seedbed_scenarios::course::{EXERCISES, Exercise, Kind, lookup};
+use seedbed_course::{EXERCISES, Exercise, Kind, lookup};
 use seedbed_test_size::chosen;
 use serde_json::Value;
 use toml_edit::DocumentMut;

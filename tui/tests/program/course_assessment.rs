@@ -1,8 +1,6 @@
 //! Tests assignments and diagnosis exercises.
 
-use seedbed_scenarios::course::{
-    Answer, Assigned, DIAGNOSIS_EXERCISES, EXERCISES, Kind, Status, lookup,
-};
+use seedbed_course::{Answer, Assigned, DIAGNOSIS_EXERCISES, EXERCISES, Kind, Status, lookup};
 use seedbed_test_size::{chosen, size};
 use serde_json::Value;
 

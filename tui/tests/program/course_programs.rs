@@ -1,6 +1,6 @@
 //! Tests the exercises whose answers are outside programs.
 
-use seedbed_scenarios::course::PROGRAM_EXERCISES;
+use seedbed_course::PROGRAM_EXERCISES;
 
 use crate::bench::Bench;
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use seedbed_scenarios::course::{EXERCISES, lookup};
+use seedbed_course::{EXERCISES, lookup};
 
 use crate::bench::{Bench, text};
 

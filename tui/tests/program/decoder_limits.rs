@@ -5,7 +5,7 @@
 use std::fs;
 use std::process::Command;
 
-use seedbed_inspector::encoding::text::notation;
+use seedbed_encoding::text::notation;
 use seedbed_test_size::size;
 
 use crate::bench::{Bench, text};

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
 
-use seedbed_scenarios::catalog;
+use seedbed_model::catalog;
 use seedbed_sim::{Seed, Stream};
 use seedbed_test_size::size;
 

@@ -1,7 +1,7 @@
 //! Tests the scenarios of `seedbed new`.
 
-use seedbed_scenarios::file::{self, starter, starter_names};
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_model::file::{self, starter, starter_names};
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 #[test]

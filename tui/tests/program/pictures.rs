@@ -3,8 +3,8 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Color;
-use seedbed::picture;
-use seedbed::theme::{Theme, Tint};
+use seedbed_lab::picture;
+use seedbed_lab::theme::{Theme, Tint};
 
 /// Returns a screen with a non-zero origin and one line of text.
 fn screen(theme: Theme, text: &str) -> Buffer {

@@ -1,9 +1,9 @@
 //! End-to-end tests of `like`, configuration files and `seedbed rehearse`.
 
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::file::{self, Protocols, edit};
-use seedbed_scenarios::profiles::Profile;
-use seedbed_scenarios::session::Keep;
+use seedbed_explain::experiment::Variant;
+use seedbed_model::file::{self, Protocols, edit};
+use seedbed_profiles::Profile;
+use seedbed_session::Keep;
 use seedbed_sim::Seed;
 use seedbed_test_size::size;
 
@@ -195,7 +195,7 @@ fn a_saved_branch_stands_alone_and_still_withholds() {
             "saved.toml",
             &*run,
             &[],
-            seedbed_scenarios::experiment::SavedAs::Pinned,
+            seedbed_explain::experiment::SavedAs::Pinned,
         )
         .unwrap();
     assert!(!saved.contains("hunter2"), "{saved}");
@@ -313,8 +313,7 @@ fn the_default_failure_outlasts_a_failover() {
             "rehearse --like {system} --rate 2 --show leader-isolated"
         ));
         let scenario = file::parse(system, &shown).unwrap();
-        let report =
-            seedbed_scenarios::session::open(system, scenario, Seed(1), Keep::Digest).report();
+        let report = seedbed_session::open(system, scenario, Seed(1), Keep::Digest).report();
         assert!(!report.failovers.is_empty(), "{system}");
         assert_eq!(report.loss.unwrap().lost > 0, loses, "{system}");
     }

@@ -13,7 +13,7 @@ use crate::bench::{Bench, text};
 
 /// Returns the engines that can be used for a store.
 fn engines() -> Vec<&'static str> {
-    seedbed_scenarios::store::engines()
+    seedbed_store::store::engines()
 }
 
 fn bench() -> Bench {

@@ -28,7 +28,7 @@ struct Run {
 #[test]
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn a_process_that_is_killed_loses_nothing_that_it_has_acknowledged() {
-    for engine in seedbed_scenarios::store::engines() {
+    for engine in seedbed_store::store::engines() {
         let run = Run {
             rows: size(2_000, 12_000),
             kills: size(2, 3),
@@ -43,7 +43,7 @@ fn a_process_that_is_killed_loses_nothing_that_it_has_acknowledged() {
 fn a_million_keys_survive_twenty_kills() {
     // The slowest engine runs last. That is the append-only log, which never discards data and
     // reads its whole file at each start.
-    for engine in seedbed_scenarios::store::engines().into_iter().rev() {
+    for engine in seedbed_store::store::engines().into_iter().rev() {
         let run = Run {
             rows: 1_000_000,
             kills: 20,

@@ -7,11 +7,11 @@ use seedbed_model::file::Scenario;
 use seedbed_model::file::model::{Replica, is_clock_fault};
 use seedbed_model::trace::What;
 use seedbed_ordered::{SortSlice, SortedSet};
-use seedbed_protocols::storage::EngineKind;
 use seedbed_session::Session;
 use seedbed_sim::{
     CrashPolicy, DiskConfig, DiskFault, DiskFaultKind, Fault, Instant, NodeId, Span, Syncs,
 };
+use seedbed_storage::EngineKind;
 use seedbed_view::view::chronicle::{Callout, Chronicle, Lane, Period};
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::{FaultView, IncidentKind, MainPicture, NodeView, View, Window};

@@ -2,12 +2,12 @@
 //! others (DDIA, figure 5-14).
 
 use bytes::Bytes;
+use seedbed_base::inspect::StoredValue;
+use seedbed_base::kv::Content;
 use seedbed_checkers::history::History;
 use seedbed_model::cluster::recorder::RunState;
 use seedbed_model::families::words;
 use seedbed_ordered::SortSlice;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::kv::Content;
 use seedbed_report::text::plural;
 use seedbed_sim::{NodeId, Process};
 use seedbed_view::view::drawings::Drawing;

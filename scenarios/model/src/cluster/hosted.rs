@@ -5,11 +5,11 @@ use std::any::Any;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::inspect::{Inspect, LogStatus, StoredValue};
+use seedbed_base::kv;
 use seedbed_checkers::checkers::dataflow::Damage;
 use seedbed_checkers::history::Value;
-use seedbed_protocols::inspect::{Inspect, LogStatus, StoredValue};
-use seedbed_protocols::kv;
-use seedbed_protocols::services::{self, Codecs};
+use seedbed_services::{self as services, Codecs};
 use seedbed_sim::{
     DiskConfig, DiskTimes, Invariant, NodeId, NodeSpec, Process, RequestId, SimDisk, Span,
 };

@@ -1,6 +1,6 @@
 //! The notes that a family's checks read at the end of every run, traced or not.
 
-use seedbed_protocols::services::Note;
+use seedbed_services::Note;
 use seedbed_sim::{ChunkedVec, Instant, NodeId};
 
 /// The [journalled](super::Hosted::journal_entry) notes of a run, in the order of their handlers.

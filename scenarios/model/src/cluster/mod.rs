@@ -26,9 +26,9 @@ mod world;
 use std::any::Any;
 
 use bytes::Bytes;
-use seedbed_protocols::inspect::{Inspect, LogStatus, Positions, Progress, StoredValue};
-use seedbed_protocols::services::Codecs;
+use seedbed_base::inspect::{Inspect, LogStatus, Positions, Progress, StoredValue};
 use seedbed_search::strategy::MessageRules;
+use seedbed_services::Codecs;
 use seedbed_sim::{
     ActiveFault, ChunkedVec, Clocks, Effects, EventId, Fault, FaultError, FaultId, Incarnation,
     Instant, Kind, LinkState, MessageAction, MessageSent, NodeId, NodeState, PathKey, RequestId,

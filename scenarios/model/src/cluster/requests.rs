@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use imbl::OrdMap;
+use seedbed_base::kv::{self, CausalContext};
 use seedbed_checkers::history::{Function, Value};
-use seedbed_protocols::kv::{self, CausalContext};
 use seedbed_sim::{EventId, Instant, NodeId, Outcome, PathKey, RequestId, Span};
 
 use super::values::ReadValues;

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use imbl::OrdMap;
+use seedbed_base::inspect::StoredValue;
+use seedbed_base::kv::Content;
 use seedbed_checkers::history::{Function, Operation, Value};
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::kv::Content;
 use seedbed_sim::NodeId;
 
 use super::Cluster;

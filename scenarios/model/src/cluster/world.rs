@@ -5,8 +5,8 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_protocols::inspect::{Inspect, LogStatus, StoredValue};
-use seedbed_protocols::kv;
+use seedbed_base::inspect::{Inspect, LogStatus, StoredValue};
+use seedbed_base::kv;
 use seedbed_search::strategy::MessageRules;
 use seedbed_sim::invariant::Observation;
 use seedbed_sim::{

@@ -5,8 +5,8 @@
 
 use std::mem::discriminant;
 
-use seedbed_protocols::replication::single_leader::{ARBITER, Arbitration};
 use seedbed_sim::Span;
+use seedbed_single_leader::{ARBITER, Arbitration};
 
 use super::{Keep, Program, Protocol, chain, declared, single_leader};
 use crate::file::fields::{Meanings, Pass, Scope, fields, form, meanings};
@@ -19,9 +19,9 @@ use crate::file::SERVICES_MAX;
 
 pub use chain::Master;
 
-/// An earlier name of [`seedbed_protocols::replication::chain::Reads`].
-#[deprecated(note = "use `seedbed_protocols::replication::chain::Reads`")]
-pub type ChainReads = seedbed_protocols::replication::chain::Reads;
+/// An earlier name of [`seedbed_chain::Reads`].
+#[deprecated(note = "use `seedbed_chain::Reads`")]
+pub type ChainReads = seedbed_chain::Reads;
 
 /// The kind of a service, with its settings.
 #[derive(Clone, Debug, PartialEq)]

@@ -3,8 +3,16 @@
 
 use std::any::Any;
 
-use seedbed_protocols::replication::{chain, leaderless, multi_leader, single_leader, tables};
-use seedbed_protocols::{layers, partitioning, services, storage, transactions};
+use seedbed_chain as chain;
+use seedbed_layers as layers;
+use seedbed_leaderless as leaderless;
+use seedbed_multi_leader as multi_leader;
+use seedbed_partitioning as partitioning;
+use seedbed_services as services;
+use seedbed_single_leader as single_leader;
+use seedbed_storage as storage;
+use seedbed_tables as tables;
+use seedbed_transactions as transactions;
 
 /// A deliberately injected bug.
 #[derive(Clone, Copy, Debug)]

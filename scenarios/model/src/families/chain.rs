@@ -2,8 +2,8 @@
 //! with `reads = "tail"` or `{ kind = "relaxed", versions = 1 }`. The master's `[[service]]`
 //! specifies its timeout.
 
-use seedbed_protocols::inspect::Role;
-use seedbed_protocols::replication::chain::{Config, Message, Note, Planted, Reads, SETTINGS};
+use seedbed_base::inspect::Role;
+use seedbed_chain::{Config, Message, Note, Planted, Reads, SETTINGS};
 use seedbed_sim::{Invariant, NodeId, Span};
 
 use super::auxiliary::ServiceKind;
@@ -17,8 +17,8 @@ use crate::file::fields::{Pass, fields, form};
 use crate::file::model::{Cluster, Scenario, Service};
 use crate::file::reader::Table;
 
-pub(super) use seedbed_protocols::replication::chain::Node;
-pub use seedbed_protocols::replication::chain::Settings;
+pub(super) use seedbed_chain::Node;
+pub use seedbed_chain::Settings;
 
 /// The settings of the master, which determines the members of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

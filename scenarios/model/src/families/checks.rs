@@ -4,14 +4,14 @@ use std::any::Any;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::inspect::StoredValue;
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::dataflow::{LOST_EFFECT, LOST_MESSAGE, LOST_RECORD};
 use seedbed_checkers::checkers::isolation::IsolationAnomaly;
 use seedbed_checkers::checkers::{Question, Verdict};
 use seedbed_checkers::history::{History, Operation};
 use seedbed_checkers::measures::Loss;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::services::Encoded;
+use seedbed_services::Encoded;
 use seedbed_sim::{EventId, Instant, RequestId, Span};
 
 use super::Protocol;
@@ -123,9 +123,9 @@ pub enum Promise {
 pub struct FinishedRun<'a> {
     pub scenario: &'a Scenario,
     pub question: Question<'a>,
-    /// The [write tags](seedbed_protocols::inspect::Inspect::write_tags) of each replica.
+    /// The [write tags](seedbed_base::inspect::Inspect::write_tags) of each replica.
     pub write_tags: &'a [Vec<(Bytes, u64)>],
-    /// The [commits](seedbed_protocols::inspect::Inspect::commits) of each replica, if the host
+    /// The [commits](seedbed_base::inspect::Inspect::commits) of each replica, if the host
     /// supplies them.
     pub commits: &'a [Option<Vec<RequestId>>],
     /// The journal, which is empty if the host collects no notes.

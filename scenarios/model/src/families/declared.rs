@@ -1,7 +1,7 @@
-//! Turns the settings that a protocol has [declared](seedbed_protocols::settings) into the
+//! Turns the settings that a protocol has [declared](seedbed_base::settings) into the
 //! [fields](mod@crate::file::fields) of a table.
 
-use seedbed_protocols::settings::{Form, Setting};
+use seedbed_base::settings::{Form, Setting};
 
 use crate::file::fields::{self, Field, Pass, Shape, fields, form};
 use crate::file::level::level;

@@ -1,9 +1,9 @@
 //! The facts about a protocol that follow from its settings alone.
 
+use seedbed_base::inspect::Role;
 use seedbed_checkers::bounds::ProtocolMeasure;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::history::SetMerge;
-use seedbed_protocols::inspect::Role;
 use seedbed_sim::NodeId;
 
 use super::Ability;

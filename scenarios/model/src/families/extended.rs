@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use std::fmt::Debug;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
-use seedbed_protocols::settings::Setting;
+use seedbed_base::settings::Setting;
 use seedbed_sim::NodeId;
 
 use super::additions::Additions;

@@ -9,7 +9,7 @@ use std::fmt::Debug;
 use std::ops::RangeInclusive;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
-use seedbed_protocols::settings::Setting;
+use seedbed_base::settings::Setting;
 use seedbed_search::{Hazard, Invariant};
 use seedbed_sim::Span;
 

@@ -6,15 +6,17 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use imbl::OrdMap;
+use seedbed_base::replication::log::{Call, Entries, Epoch, LogIndex};
+use seedbed_chain as chain;
 use seedbed_checkers::checkers::invariants::{
     LOG_MATCHING, ONE_DECISION, ONE_LEADER, ONE_VOTE, ONE_WRITE,
 };
-use seedbed_protocols::replication::log::{Call, Entries, Epoch, LogIndex};
-use seedbed_protocols::replication::single_leader::extended::{self, Either};
-use seedbed_protocols::replication::{chain, single_leader};
-use seedbed_protocols::{partitioning, transactions};
+use seedbed_partitioning as partitioning;
 use seedbed_sim::invariant::Checked;
 use seedbed_sim::{Invariant, NodeId, stable_hash};
+use seedbed_single_leader as single_leader;
+use seedbed_single_leader::extended::{self, Either};
+use seedbed_transactions as transactions;
 
 use super::checks::Promise;
 use crate::file::Scenario;

@@ -5,11 +5,11 @@ mod fields;
 mod unused;
 
 use bytes::Bytes;
+use seedbed_base::inspect::{Role, StoredValue};
+use seedbed_base::kv::Level;
 use seedbed_checkers::checkers::{self, Question, Setting, Terms};
 use seedbed_checkers::history::{History, SetMerge};
-use seedbed_protocols::inspect::{Role, StoredValue};
-use seedbed_protocols::kv::Level;
-use seedbed_protocols::replication::leaderless::{
+use seedbed_leaderless::{
     Config, Conflicts, Coordination, Extensions, Hints, Message, Note, Planted, ReadRepair,
     SETTINGS,
 };
@@ -27,8 +27,8 @@ use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::{Replica, Scenario};
 
-pub(super) use seedbed_protocols::replication::leaderless::Node;
-pub use seedbed_protocols::replication::leaderless::Settings;
+pub(super) use seedbed_leaderless::Node;
+pub use seedbed_leaderless::Settings;
 
 /// Returns the default settings.
 pub(super) fn standard() -> Settings {

@@ -1,10 +1,10 @@
 //! Reads the clients' writes in a replicated log, for its picture.
 
+use seedbed_base::replication::log::{Limit, ReplicatedLog};
+use seedbed_base::replication::state::{is_change_of_voters, user_key};
 use seedbed_checkers::history::without_padding;
-use seedbed_protocols::replication::log::{Limit, ReplicatedLog};
-use seedbed_protocols::replication::state::{is_change_of_voters, user_key};
-use seedbed_protocols::storage::Change;
 use seedbed_sim::SimDisk;
+use seedbed_storage::Change;
 
 /// Describes the entries of a replica's short log, by position and epoch. An entry need not be a write.
 pub fn logged_writes(disk: &SimDisk) -> Vec<((u64, u64), Option<String>)> {

@@ -4,8 +4,12 @@
 //! note: only a checker finds it.
 
 use bytes::Bytes;
-use seedbed_protocols::replication::multi_leader::Conflicts;
-use seedbed_protocols::replication::{chain, leaderless, multi_leader, single_leader, tables};
+use seedbed_chain as chain;
+use seedbed_leaderless as leaderless;
+use seedbed_multi_leader as multi_leader;
+use seedbed_multi_leader::Conflicts;
+use seedbed_single_leader as single_leader;
+use seedbed_tables as tables;
 use seedbed_view::view::marks::Sign::{self, Protection, Routine, Trouble};
 
 use crate::cluster::NoteMark;

@@ -3,14 +3,14 @@
 
 use std::any::Any;
 
+use seedbed_base::kv::Level;
 use seedbed_checkers::history::{Function, History, Operation};
-use seedbed_protocols::kv::Level;
-use seedbed_protocols::partitioning;
-use seedbed_protocols::replication::tables::statement::{
-    Asks, ColumnRole, Expression, Statement, parse,
-};
-use seedbed_protocols::replication::{leaderless, single_leader, tables};
+use seedbed_leaderless as leaderless;
+use seedbed_partitioning as partitioning;
 use seedbed_sim::Instant;
+use seedbed_single_leader as single_leader;
+use seedbed_tables as tables;
+use seedbed_tables::statement::{Asks, ColumnRole, Expression, Statement, parse};
 use seedbed_view::view::IncidentKind;
 
 use super::checks::Sentence;

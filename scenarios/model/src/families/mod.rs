@@ -18,7 +18,7 @@
 //! ```
 //!
 //! - **Facts** that follow from the settings alone are data, in a [`Descriptor`].
-//! - **Settings** are declared [once](seedbed_protocols::settings), next to the protocol. Those
+//! - **Settings** are declared [once](seedbed_base::settings), next to the protocol. Those
 //!   declarations are used to read and write the settings and to reset them to their defaults
 //!   ([`declared`]). A setting that consists of more than a single value has its form in the
 //!   family's folder.
@@ -101,12 +101,12 @@ pub use partitioned::Settings as Partitioned;
 pub use program::{
     FinalRequest, FinalRequests, Node as ProgramNode, Settings as Program, Transcript,
 };
-pub use seedbed_protocols::replication::single_leader::apply::{Apply, Order};
-pub use seedbed_protocols::replication::single_leader::{
+pub use seedbed_single_leader::apply::{Apply, Order};
+pub use seedbed_single_leader::{
     Acknowledgement, Arbitration, Choice, Choose, CommitPoint, Guard, Guarded, Keep, Level,
     LongReads, Planted, Reads, Retention, Rewound, Routing, Setup, Switchover, Upstream, Wait,
 };
-pub use seedbed_protocols::replication::tables::LogKind;
+pub use seedbed_tables::LogKind;
 pub use services::Settings as Services;
 pub use services::upgrade_scenario;
 pub use services::{client_version, policy_fields};
@@ -372,7 +372,7 @@ pub trait Family {
     }
 
     /// Returns the parts that run on replication protocols.
-    fn replicated_parts(&self, _: &Scenario) -> Vec<seedbed_protocols::layers::Part> {
+    fn replicated_parts(&self, _: &Scenario) -> Vec<seedbed_layers::Part> {
         Vec::new()
     }
 

@@ -4,11 +4,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::inspect::Role;
 use seedbed_checkers::bounds::PARTITION_MEASURES;
 use seedbed_checkers::checkers::dataflow::{Damage, DamageKind};
-use seedbed_protocols::inspect::Role;
-use seedbed_protocols::layers::Part;
-use seedbed_protocols::partitioning::{
+use seedbed_layers::Part;
+use seedbed_partitioning::{
     Config, Index, Message, Note, PARTITIONS_MAX, Placement, Planted, Query, Routing, SETTINGS,
 };
 use seedbed_sim::{Fault, Invariant, NodeId, Span};
@@ -27,8 +27,8 @@ use crate::file::model::Scenario;
 use crate::file::reader::Value;
 use crate::file::{REPLICAS_MAX, TEXT_BYTES_MAX};
 
-pub(super) use seedbed_protocols::partitioning::Node;
-pub use seedbed_protocols::partitioning::Settings;
+pub(super) use seedbed_partitioning::Node;
+pub use seedbed_partitioning::Settings;
 
 /// Returns the default settings.
 pub(super) fn standard() -> Settings {

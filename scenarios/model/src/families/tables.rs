@@ -19,11 +19,9 @@
 
 use seedbed_checkers::history::{History, Operation};
 use seedbed_checkers::measures::plural;
-use seedbed_protocols::replication::tables::statement::{Statement, parse};
-use seedbed_protocols::replication::tables::{
-    Config, LogKind, Message, Note, Planted, Routing, SETTINGS,
-};
 use seedbed_sim::{NodeId, Span, stable_hash};
+use seedbed_tables::statement::{Statement, parse};
+use seedbed_tables::{Config, LogKind, Message, Note, Planted, Routing, SETTINGS};
 
 use super::checks::Support;
 use super::mechanisms::{self, Circumstances, Sentences};
@@ -33,8 +31,8 @@ use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::{self, Scenario};
 
-pub(super) use seedbed_protocols::replication::tables::Node;
-pub use seedbed_protocols::replication::tables::Settings;
+pub(super) use seedbed_tables::Node;
+pub use seedbed_tables::Settings;
 
 /// Returns the default settings.
 pub(super) fn standard() -> Settings {

@@ -6,9 +6,9 @@
 //! and the workload, but not a run.
 
 use seedbed_checkers::history::Function;
-use seedbed_protocols::storage::EngineKind;
-use seedbed_protocols::storage::lsm::Compression;
 use seedbed_sim::{Fault, NodeId};
+use seedbed_storage::EngineKind;
+use seedbed_storage::lsm::Compression;
 
 use crate::file::model::{Load, Scenario, Writes};
 

@@ -1,8 +1,8 @@
 //! Formats values, times and lists for the cells of sections.
 
+use seedbed_base::inspect::StoredValue;
+use seedbed_base::kv::Content;
 use seedbed_checkers::history::without_padding;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::kv::Content;
 use seedbed_sim::Span;
 pub use seedbed_view::moment;
 

@@ -1,8 +1,8 @@
 //! Reads `[cluster]`, and creates the replicas that it counts, lists or derives.
 
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::storage::Durability;
 use seedbed_sim::{NodeId, Span};
+use seedbed_storage::Durability;
 
 use super::fields::{Form, Pass, Scope, fields, form};
 use super::model::{Apply, Cluster, Partition, Protocol, Replica, Routing, node_id};

@@ -3,9 +3,7 @@
 //!
 //! Each engine declares its own settings and their bounds. See [`Setting`].
 
-use seedbed_protocols::storage::{
-    EngineKind, EngineOptions, EngineSetup, Maintenance, Setting, SettingForm,
-};
+use seedbed_storage::{EngineKind, EngineOptions, EngineSetup, Maintenance, Setting, SettingForm};
 
 use super::fields::{self, Field, Form, Meanings, Pass, fields, form, meanings};
 use super::write::inline;

@@ -11,15 +11,15 @@
 use std::fmt;
 use std::ops::Range;
 
+pub use seedbed_base::kv::Level as RequestLevel;
 use seedbed_checkers::bounds::Bound;
 use seedbed_checkers::checkers::Terms;
 use seedbed_checkers::history::Function;
-pub use seedbed_protocols::kv::Level as RequestLevel;
-use seedbed_protocols::storage::{EngineKind, EngineSetup};
 use seedbed_sim::{
     ClockConfig, DiskConfig, DiskFaultKind, DiskTimes, Distribution, Fault, LinkSpec, NetworkSpec,
     NodeId, ScheduledMessage, Span,
 };
+use seedbed_storage::{EngineKind, EngineSetup};
 use seedbed_store::workload::Popularity;
 
 pub use super::change::{ChangeAction, FaultSelector, MessageSelector, TimedChange};

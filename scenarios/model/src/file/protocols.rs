@@ -4,7 +4,7 @@ use std::path::Path;
 
 use seedbed_profiles::Config;
 use seedbed_programs::Records;
-use seedbed_protocols::services::Codecs;
+use seedbed_services::Codecs;
 
 use super::{Diagnostic, Scenario};
 use crate::families::{CATALOG, External, ExternalProtocol, Protocol};

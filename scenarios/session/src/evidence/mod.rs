@@ -16,6 +16,8 @@ use std::cell::Cell;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::inspect::{Positions, Role, StoredValue};
+use seedbed_base::kv::Content;
 use seedbed_checkers::checkers::Verdict;
 use seedbed_checkers::history::{History, Operation, Value};
 use seedbed_checkers::measures::Divergence;
@@ -24,8 +26,6 @@ use seedbed_model::cluster::{RepairNote, values};
 use seedbed_model::families::checks::{Cause, Violation};
 use seedbed_model::file::model::Scenario;
 use seedbed_model::trace::{TraceEvent, What};
-use seedbed_protocols::inspect::{Positions, Role, StoredValue};
-use seedbed_protocols::kv::Content;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 use seedbed_view::view::{AnomalyView, FaultView, IncidentView, Window};
 

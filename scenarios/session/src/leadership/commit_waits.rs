@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use seedbed_protocols::inspect::Positions;
+use seedbed_base::inspect::Positions;
 use seedbed_report::WriteWait;
 use seedbed_sim::{ChunkedVec, Instant};
 

@@ -1,6 +1,6 @@
 //! Tracks each replica's log position over time, for lag charts and lag summaries.
 
-use seedbed_protocols::inspect::Positions;
+use seedbed_base::inspect::Positions;
 use seedbed_sim::{ChunkedVec, Instant, Span};
 
 use super::lag_points::{Point, Points};

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use seedbed_protocols::inspect::Positions;
+use seedbed_base::inspect::Positions;
 use seedbed_sim::{Instant, NodeId};
 
 use super::lag::{Lag, LagLog};

@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
+use seedbed_base::inspect::{Role, Stretch};
 use seedbed_checkers::failovers::{self, EntryId, Reign};
 use seedbed_model::families::words;
 use seedbed_ordered::{SortSlice, SortedSet};
-use seedbed_protocols::inspect::{Role, Stretch};
 use seedbed_sim::{Fault, Instant, NodeId, NodeState, Span};
 use seedbed_text::words::plural;
 use seedbed_view::view::drawings::logs::{Log, LogBox, LogsDrawing};

@@ -1,9 +1,9 @@
 //! Compares the replicated logs for display, showing how far they agree and where they diverge.
 
+use seedbed_base::inspect::{LogStatus, ParkedWrite, Role, Stretch};
 use seedbed_checkers::failovers::Reign;
 use seedbed_checkers::history::without_padding;
 use seedbed_ordered::{SortSlice, SortedSet};
-use seedbed_protocols::inspect::{LogStatus, ParkedWrite, Role, Stretch};
 use seedbed_report::roles::{NamedRole, label_in_role};
 use seedbed_sim::{Disk, NodeId, NodeState};
 use seedbed_view::view::{

@@ -24,9 +24,9 @@ mod vacancies;
 
 use std::sync::Arc;
 
+use seedbed_base::inspect::{Inspect, Positions, Progress};
 use seedbed_checkers::failovers::{self, Failover, Parked, Reign};
 use seedbed_model::cluster::ReplicaState;
-use seedbed_protocols::inspect::{Inspect, Positions, Progress};
 use seedbed_report::{CommitFacts, Report, RunFacts};
 use seedbed_sim::{Instant, NodeId};
 use seedbed_view::view::ReignView;

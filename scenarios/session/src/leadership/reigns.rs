@@ -7,8 +7,8 @@
 
 use std::sync::Arc;
 
+use seedbed_base::inspect::{Leading, Stretch};
 use seedbed_checkers::failovers::Reign;
-use seedbed_protocols::inspect::{Leading, Stretch};
 use seedbed_sim::Instant;
 
 /// The state of a replica after its latest event.

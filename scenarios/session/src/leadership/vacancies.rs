@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use seedbed_base::inspect::Seeking;
 use seedbed_checkers::failovers::Vacancy;
-use seedbed_protocols::inspect::Seeking;
 use seedbed_sim::Instant;
 
 /// All periods of a run in which the arbiter could not appoint a leader. Of several arbiters, the

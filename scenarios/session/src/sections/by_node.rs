@@ -9,9 +9,9 @@
 //!
 //! This module does not depend on any particular section title.
 
+use seedbed_base::inspect::{Extent, Places, Section, State};
 use seedbed_checkers::history::{History, without_padding};
 use seedbed_checkers::measures::{Behind, StaleReads};
-use seedbed_protocols::inspect::{Extent, Places, Section, State};
 use seedbed_sim::{NodeId, NodeState};
 use seedbed_text::words::plural;
 use seedbed_view::view::{
@@ -174,7 +174,7 @@ fn kind(state: State) -> PartKind {
 
 #[cfg(test)]
 mod tests {
-    use seedbed_protocols::inspect::Fact;
+    use seedbed_base::inspect::Fact;
 
     use super::*;
 

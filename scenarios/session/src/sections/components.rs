@@ -1,10 +1,10 @@
 //! The components of a system that combines layers, and the pictures of each.
 
 use bytes::Bytes;
+use seedbed_base::inspect::StoredValue;
+use seedbed_base::kv::Content;
 use seedbed_model::families::layers::Outline;
 use seedbed_model::families::words;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::kv::Content;
 use seedbed_sim::{NodeId, NodeState};
 use seedbed_view::view::{
     ColumnStyle, ComponentView, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow,

@@ -3,10 +3,10 @@
 //! A replica also stores its position and its clients' sessions in the engine. Those keys take up
 //! room, but are not shown.
 
+use seedbed_base::replication::state::{engine_key, user_key};
 use seedbed_checkers::history::{Function, without_padding};
-use seedbed_protocols::replication::state::{engine_key, user_key};
-use seedbed_protocols::storage::{Piece, PieceRecord, Structure, TreeShape};
 use seedbed_sim::{NodeId, NodeState};
+use seedbed_storage::{Piece, PieceRecord, Structure, TreeShape};
 use seedbed_text::words::plural;
 use seedbed_view::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,

@@ -24,10 +24,10 @@ mod keys;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::inspect::StoredValue;
 use seedbed_checkers::history::History;
 use seedbed_model::cluster::recorder::RunContext;
 use seedbed_model::families::words;
-use seedbed_protocols::inspect::StoredValue;
 use seedbed_sim::{EventId, NodeId, TraceLevel};
 use seedbed_view::view::{
     FactView, HighlightView, ProtocolSection, SectionKind, SectionView, TableCell,

@@ -1,9 +1,9 @@
 //! Replays a run, and reads the story's keys from a copy of each replica after its events.
 
+use seedbed_base::inspect::{Role, StoredValue};
 use seedbed_checkers::history::{Operation, Value};
 use seedbed_model::cluster::values;
 use seedbed_model::trace::{TraceEvent, What};
-use seedbed_protocols::inspect::{Role, StoredValue};
 use seedbed_sim::{EventId, NodeId};
 use seedbed_view::view::values::When;
 

@@ -16,12 +16,12 @@ mod marks;
 mod periods;
 mod scope;
 
+use seedbed_base::inspect::StoredValue;
+use seedbed_base::kv::Content;
 use seedbed_checkers::history::{Completion, Function, Operation, Value};
 use seedbed_model::cluster::recorder::StoryScope;
 use seedbed_model::families::words;
 use seedbed_model::trace::TraceEvent;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::kv::Content;
 use seedbed_sim::NodeId;
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{Change, Datum, Lane, Palette, Request, ValuesView, When};

@@ -1,7 +1,7 @@
 //! Writes roles and faults along the lanes.
 
+use seedbed_base::inspect::Role;
 use seedbed_model::families::words;
-use seedbed_protocols::inspect::Role;
 use seedbed_sim::{Fault, Instant, NodeId, Span};
 use seedbed_view::view::values::{Period, PeriodKind, When};
 use seedbed_view::view::{FaultView, Window};

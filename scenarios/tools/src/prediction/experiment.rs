@@ -19,11 +19,11 @@ use seedbed_model::families::{self, Routing};
 use seedbed_model::file::model::{
     Client, Cluster, Replica, RequestLevel, Scenario, Step, When, node_id,
 };
-use seedbed_protocols::storage::EngineKind;
 use seedbed_session::Keep;
 use seedbed_sim::{
     ClockConfig, Distribution, LinkRule, LinkSpec, NetworkSpec, NodeId, Seed, Span, Stream,
 };
+use seedbed_storage::EngineKind;
 
 use super::cumulative::{Counts, Cumulative, counts};
 use super::report::{LATENCY_LEVELS, percentiles, probability};

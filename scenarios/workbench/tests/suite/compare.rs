@@ -1,9 +1,9 @@
 //! Comparisons of designs.
 
+use seedbed_query::{Database, Error, Layout, Options, TableEngine, Value};
 use seedbed_sim::Seed;
 use seedbed_test_size::size;
 use seedbed_workbench::compare::{Comparison, Design, Question, Task, Workload};
-use seedbed_workbench::query::{Database, Error, Layout, Options, TableEngine, Value};
 use seedbed_workbench::render::Format;
 use seedbed_workbench::{DISK_BYTES_DEFAULT, Script, sample, simulated_disk};
 

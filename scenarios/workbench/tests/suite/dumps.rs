@@ -1,9 +1,9 @@
 //! Loading the dumps of other databases as data that already exists.
 
+use seedbed_query::sql::dump::{Dialect, Losses};
+use seedbed_query::{Database, Options};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_workbench::load::Dump;
-use seedbed_workbench::query::sql::dump::{Dialect, Losses};
-use seedbed_workbench::query::{Database, Options};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, simulated_disk};
 
 use crate::{literals, with_database};

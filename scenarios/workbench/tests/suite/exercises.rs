@@ -1,9 +1,9 @@
 //! Every solution must pass, and every starter and wrong answer must fail for the expected reason.
 
+use seedbed_query::{Database, Options, Value};
 use seedbed_sim::Seed;
 use seedbed_test_size::{chosen, size};
 use seedbed_workbench::exercises::{CATALOG, Exercise, MODEL_CATALOG, Status};
-use seedbed_workbench::query::{Database, Options, Value};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, sample, simulated_disk};
 
 fn exercise(slug: &str) -> &'static Exercise {

@@ -1,7 +1,7 @@
 //! Loading files as people save them, and rejecting bad ones with their position.
 
+use seedbed_query::{Database, Language, Options, Rows};
 use seedbed_workbench::load::{self, DateOrder, Decimal, LoadError, Survey, table_name};
-use seedbed_workbench::query::{Database, Language, Options, Rows};
 use seedbed_workbench::{advice, simulated_disk};
 
 use crate::{answer, literals, with_database};

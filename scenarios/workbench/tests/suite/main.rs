@@ -11,7 +11,7 @@ mod render;
 mod samples;
 mod triples;
 
-use seedbed_workbench::query::{Database, Options, Rows};
+use seedbed_query::{Database, Options, Rows};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, Script, simulated_disk};
 
 /// Runs `test` on a database in which `setup` has run.
@@ -25,11 +25,7 @@ fn with_database<T>(setup: &str, test: impl FnOnce(&mut Database<'_>) -> T) -> T
 /// Returns the rows of a query as SQL literals, with `;` between rows.
 fn literals(database: &mut Database<'_>, query: &str) -> String {
     let rows = database.execute(query).unwrap().rows.into_iter();
-    let rows = rows.map(|row| {
-        row.iter()
-            .map(seedbed_workbench::query::Value::literal)
-            .collect()
-    });
+    let rows = rows.map(|row| row.iter().map(seedbed_query::Value::literal).collect());
     let rows: Vec<String> = rows.map(|row: Vec<String>| row.join(" ")).collect();
     rows.join("; ")
 }

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use seedbed_workbench::query::{Database, Options, Report, Rows, Sink, Step, Value};
+use seedbed_query::{Database, Options, Report, Rows, Sink, Step, Value};
 use seedbed_workbench::render::{self, Format, ResultWriter};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, Script, simulated_disk};
 use serde_json::json;

@@ -1,7 +1,7 @@
 //! Turtle and RDF/XML files.
 
+use seedbed_query::Database;
 use seedbed_workbench::load::{LoadError, Loaded, load_rdf_xml, load_turtle};
-use seedbed_workbench::query::Database;
 
 use crate::{answer, with_database};
 

@@ -2,7 +2,7 @@
 //! selected lesson.
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::catalog::CATALOG;
+use seedbed_model::catalog::CATALOG;
 
 use crate::actions::Action;
 use crate::canvas::{Canvas, Target};

@@ -2,9 +2,9 @@
 //! figures that the answer quotes, and the harm that the picture cannot place.
 
 use ratatui::text::Line;
-use seedbed_scenarios::lesson::FigureGroup;
-use seedbed_scenarios::view::marks::Sign;
-use seedbed_scenarios::view::{IncidentKind, MainPicture};
+use seedbed_explain::lesson::FigureGroup;
+use seedbed_view::view::marks::Sign;
+use seedbed_view::view::{IncidentKind, MainPicture};
 
 use super::story::subject_phrase;
 use crate::model::{Lab, Model};

@@ -1,7 +1,7 @@
 //! The parts of a lesson's screen around its picture: a title, one sentence and one row of keys.
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::experiment::Change;
+use seedbed_explain::experiment::Change;
 use seedbed_sim::Instant;
 
 use super::story::Conclusion;

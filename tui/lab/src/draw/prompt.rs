@@ -1,7 +1,7 @@
 //! The prompt of a playground, which takes the place of a lesson's sentence and keys.
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::playground::HELP;
+use seedbed_store::playground::HELP;
 
 use crate::actions::Action;
 use crate::canvas::Canvas;

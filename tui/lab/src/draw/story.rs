@@ -4,9 +4,9 @@
 use std::ops::Range;
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::lesson::Figures;
-use seedbed_scenarios::view::{PairView, StopView, Tone, Trend};
+use seedbed_explain::lesson::Figures;
 use seedbed_sim::Instant;
+use seedbed_view::view::{PairView, StopView, Tone, Trend};
 
 use crate::actions::{Action, TimeAction};
 use crate::canvas::{Canvas, Target};

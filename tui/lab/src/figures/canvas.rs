@@ -3,7 +3,7 @@
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 use ratatui::style::Color;
-use seedbed_scenarios::view::marks::Mark;
+use seedbed_view::view::marks::Mark;
 
 use super::Hit;
 use crate::text;

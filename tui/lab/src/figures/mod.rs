@@ -33,6 +33,6 @@ pub enum Hit {
     Time(Instant),
     /// The link between two nodes.
     Link(NodeId, NodeId),
-    /// A message, as an index into [`View::in_flight`](seedbed_scenarios::view::View::in_flight).
+    /// A message, as an index into [`View::in_flight`](seedbed_view::view::View::in_flight).
     Message(usize),
 }

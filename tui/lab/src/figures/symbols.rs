@@ -1,6 +1,6 @@
 //! The symbols that both figures use for nodes and for kinds of messages.
 
-use seedbed_scenarios::view::{MessageKind, NodeState, NodeView, PoolView};
+use seedbed_view::view::{MessageKind, NodeState, NodeView, PoolView};
 
 use super::canvas::{Canvas, Point, width};
 use crate::theme::{Tint, node_state};

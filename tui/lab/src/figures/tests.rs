@@ -2,11 +2,11 @@
 
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::view::{DiagramQuery, Window};
-use seedbed_scenarios::{catalog, file};
+use seedbed_model::{catalog, file};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, NodeId, Seed, Span};
 use seedbed_test_size::chosen;
+use seedbed_view::view::{DiagramQuery, Window};
 
 use super::{Hit, cluster, diagram};
 use crate::theme::Theme;

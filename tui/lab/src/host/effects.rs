@@ -3,13 +3,13 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use seedbed_scenarios::experiment::SavedAs;
-use seedbed_scenarios::experiment::{self, Change, Variant};
-use seedbed_scenarios::lesson::{Figures, People, Story, explain_symptom};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{Keep, Session};
-use seedbed_scenarios::sweep::{self, Header, LiveSweep, Repeat, Seeds, Until};
-use seedbed_scenarios::{catalog, file};
+use seedbed_explain::experiment::SavedAs;
+use seedbed_explain::experiment::{self, Change, Variant};
+use seedbed_explain::lesson::{Figures, People, Story, explain_symptom};
+use seedbed_explain::search::why;
+use seedbed_explain::sweep::{self, Header, LiveSweep, Repeat, Seeds, Until};
+use seedbed_model::{catalog, file};
+use seedbed_session::{Keep, Session};
 use seedbed_sim::Seed;
 use serde::{Deserialize, Serialize};
 

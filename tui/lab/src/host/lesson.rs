@@ -4,20 +4,18 @@ use std::cell::LazyCell;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::lesson::Presentation;
+use seedbed_explain::lesson::{Figures, People, Script, Story, Topic, chronicle, explain_setting};
+use seedbed_model::catalog;
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::lesson::Presentation;
-use seedbed_scenarios::lesson::{
-    Figures, People, Script, Story, Topic, chronicle, explain_setting,
-};
-use seedbed_scenarios::session::{Keep, Session};
-use seedbed_scenarios::view::chronicle::Chronicle;
-use seedbed_scenarios::view::values::ValuesView;
-use seedbed_scenarios::view::{
+use seedbed_session::{Keep, Session};
+use seedbed_sim::{EventId, Instant};
+use seedbed_view::view::chronicle::Chronicle;
+use seedbed_view::view::values::ValuesView;
+use seedbed_view::view::{
     IncidentKind, IncidentView, MainPicture, ProtocolSection, SectionKind, StopView,
 };
-use seedbed_sim::{EventId, Instant};
 
 use super::Host;
 use super::runs::{Opener, SLICE_STEPS};

@@ -26,13 +26,13 @@ pub use platform::{Headless, Job, Platform, Stage};
 
 use std::collections::VecDeque;
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::course::Simulation;
-use seedbed_scenarios::experiment::{Change, Variant};
-use seedbed_scenarios::families::Nodes;
-use seedbed_scenarios::lesson::playground_of;
-use seedbed_scenarios::session::{Keep, Session};
-use seedbed_scenarios::view::MainPicture;
+use seedbed_course::Simulation;
+use seedbed_explain::experiment::{Change, Variant};
+use seedbed_explain::lesson::playground_of;
+use seedbed_hosts::Nodes;
+use seedbed_model::catalog;
+use seedbed_session::{Keep, Session};
+use seedbed_view::view::MainPicture;
 
 use self::runs::Opener;
 use self::tasks::{Message, Tasks};

@@ -3,9 +3,9 @@
 //! A run stands before its first step, where no node has booted. The lesson's first screen shows a
 //! fork instead, which has run until the nodes have taken their roles.
 
-use seedbed_scenarios::session::Session;
-use seedbed_scenarios::view::{ClusterView, Flow, NodeState, Window};
+use seedbed_session::Session;
 use seedbed_sim::{Fault, Instant};
+use seedbed_view::view::{ClusterView, Flow, NodeState, Window};
 
 use crate::model::Opening;
 

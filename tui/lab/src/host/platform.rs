@@ -2,13 +2,13 @@
 //! clipboard.
 
 use ratatui::buffer::Buffer;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::families::Nodes;
-use seedbed_scenarios::report::PROGRAM;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::Session;
-use seedbed_scenarios::view::{ExplanationView, IncidentView};
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::search::why;
+use seedbed_hosts::Nodes;
+use seedbed_report::PROGRAM;
+use seedbed_session::Session;
 use seedbed_sim::Seed;
+use seedbed_view::view::{ExplanationView, IncidentView};
 
 /// Work that is done in slices. Each call runs one slice and returns whether more remain.
 pub type Job = Box<dyn FnMut() -> bool + Send>;

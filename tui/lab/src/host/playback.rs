@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use seedbed_scenarios::session::Session;
-use seedbed_scenarios::trace::What;
+use seedbed_model::trace::What;
+use seedbed_session::Session;
 use seedbed_sim::Instant;
 
 use super::Host;

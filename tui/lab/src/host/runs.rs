@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use seedbed_scenarios::course::Simulation;
-use seedbed_scenarios::experiment::{self, Change, Variant};
-use seedbed_scenarios::lesson::People;
-use seedbed_scenarios::session::{Keep, Session};
-use seedbed_scenarios::view::{IncidentView, View, Window};
+use seedbed_course::Simulation;
+use seedbed_explain::experiment::{self, Change, Variant};
+use seedbed_explain::lesson::People;
+use seedbed_session::{Keep, Session};
 use seedbed_sim::{EventId, Instant, Seed, Span};
+use seedbed_view::view::{IncidentView, View, Window};
 
 use super::lesson::{About, Findings};
 use super::tasks::{Message, Reporter, Slices};

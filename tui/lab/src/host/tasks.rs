@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use seedbed_scenarios::lesson::Figures;
-use seedbed_scenarios::session::Session;
+use seedbed_explain::lesson::Figures;
+use seedbed_session::Session;
 
 use super::lesson::Findings;
 use super::{Job, Platform};

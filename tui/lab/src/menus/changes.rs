@@ -1,9 +1,9 @@
 //! The menus that modify a run by changing its settings, faults, messages and operations.
 
-use seedbed_scenarios::experiment::{self, Change, MessageAction};
-use seedbed_scenarios::nemesis;
-use seedbed_scenarios::view::{FaultView, SettingView};
+use seedbed_explain::experiment::{self, Change, MessageAction};
+use seedbed_model::nemesis;
 use seedbed_sim::{Direction, Fault, InFlight, LinkTarget, NodeId, Span};
+use seedbed_view::view::{FaultView, SettingView};
 
 use super::{Item, MenuKind, matching, typed_span};
 use crate::model::{Command, Lab};

@@ -1,7 +1,7 @@
 //! The menus that do not change the run. They cover navigation, choosing panels, naming, saving and
 //! leaving.
 
-use seedbed_scenarios::experiment::SavedAs;
+use seedbed_explain::experiment::SavedAs;
 use seedbed_sim::{EventId, Instant, Span};
 
 use super::{Item, MenuKind, matching, typed_span};

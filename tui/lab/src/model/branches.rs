@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use seedbed_scenarios::experiment::{Change, Variant};
-use seedbed_scenarios::file::model::Suggestion;
-use seedbed_scenarios::lesson::Figures;
-use seedbed_scenarios::report::{CheckCounts, Report};
+use seedbed_explain::experiment::{Change, Variant};
+use seedbed_explain::lesson::Figures;
+use seedbed_model::file::model::Suggestion;
+use seedbed_report::{CheckCounts, Report};
 
 use super::Moment;
 use super::lesson::EarlierAnswer;

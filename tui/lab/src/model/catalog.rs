@@ -1,9 +1,9 @@
 //! The list of scenarios, grouped by topic in the order of DDIA.
 
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::Change;
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::file::model::Suggestion;
+use seedbed_explain::experiment::Change;
+use seedbed_model::catalog;
+use seedbed_model::file::Scenario;
+use seedbed_model::file::model::Suggestion;
 use serde::Serialize;
 
 use super::{Origin, lesson_named};

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::lesson::Topic;
-use seedbed_scenarios::view::{
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::lesson::Topic;
+use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_view::view::{
     ComparisonView, ExpectationView, ExplanationView, FaultView, HighlightView, IncidentView,
     MainPicture, NodeView, OperationView, SettingView, SweepView, View,
 };
-use seedbed_sim::{EventId, Instant, NodeId, Span};
 
 use super::{Branches, Entry, Goal, Lesson, Moment, Snapshot};
 use crate::panels::{self, PanelId};

@@ -4,16 +4,14 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use seedbed_explain::experiment::Change;
+use seedbed_explain::lesson::{Effects, Figures, Scene, Script, Topic};
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::experiment::Change;
-use seedbed_scenarios::lesson::{Effects, Figures, Scene, Script, Topic};
-use seedbed_scenarios::playground::Playground;
-use seedbed_scenarios::view::chronicle::Chronicle;
-use seedbed_scenarios::view::values::{ValuesView, When};
-use seedbed_scenarios::view::{
-    ClusterView, IncidentView, MainPicture, ProtocolSection, StopView, View,
-};
 use seedbed_sim::{EventId, Instant};
+use seedbed_store::playground::Playground;
+use seedbed_view::view::chronicle::Chronicle;
+use seedbed_view::view::values::{ValuesView, When};
+use seedbed_view::view::{ClusterView, IncidentView, MainPicture, ProtocolSection, StopView, View};
 
 use super::{Goal, Lab, Moment};
 use crate::figures::values::Reveal;

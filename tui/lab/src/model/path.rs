@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use seedbed_scenarios::catalog::{self, CATALOG};
-use seedbed_scenarios::lesson::{Choice, Presentation};
+use seedbed_explain::lesson::{Choice, Presentation};
+use seedbed_model::catalog::{self, CATALOG};
 
 use super::{Model, Parent};
 use crate::actions::Context;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use seedbed_scenarios::view::{
+use seedbed_view::view::{
     AnomalyView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView, ProtocolSection,
     Window,
 };

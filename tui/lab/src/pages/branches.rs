@@ -1,6 +1,6 @@
 //! The page that lists the branches and compares the current branch with its baseline.
 
-use seedbed_scenarios::view::{ComparisonView, PairView, Trend};
+use seedbed_view::view::{ComparisonView, PairView, Trend};
 
 use super::Document;
 use crate::model::{Branches, Command, Lab, Model, Work};

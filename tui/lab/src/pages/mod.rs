@@ -17,7 +17,7 @@ pub use document::{Document, Link};
 pub use why::explanation_parts;
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::CausalityView;
+use seedbed_view::view::CausalityView;
 
 use crate::canvas::Canvas;
 use crate::layout;

@@ -1,6 +1,6 @@
 //! The page that shows a running sweep of the current branch.
 
-use seedbed_scenarios::view::{GuaranteeCountView, HistogramView, SweepView};
+use seedbed_view::view::{GuaranteeCountView, HistogramView, SweepView};
 
 use super::Document;
 use crate::model::{Command, Lab, Model, Work};

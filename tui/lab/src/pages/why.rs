@@ -1,6 +1,6 @@
 //! The pages that explain an anomaly and list the causes and effects of an event.
 
-use seedbed_scenarios::view::{CausalityView, ExplanationView, LogLine, StatementView};
+use seedbed_view::view::{CausalityView, ExplanationView, LogLine, StatementView};
 
 use super::{Document, card};
 use crate::model::{Command, Lab, Model, Work};

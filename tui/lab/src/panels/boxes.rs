@@ -2,7 +2,7 @@
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use seedbed_scenarios::view::{BarsView, Cell, Columns, PartKind, RowView};
+use seedbed_view::view::{BarsView, Cell, Columns, PartKind, RowView};
 
 use crate::canvas::Canvas;
 use crate::model::Model;

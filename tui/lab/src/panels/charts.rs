@@ -1,7 +1,7 @@
 //! Chooses the chart that stands for the lag, a time series or a distribution in a lesson.
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::{ProtocolSection, SectionKind};
+use seedbed_view::view::{ProtocolSection, SectionKind};
 
 use super::{PanelId, sections};
 use crate::canvas::Canvas;

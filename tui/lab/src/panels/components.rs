@@ -3,7 +3,7 @@
 //! The box of the selected node is open, so its pictures come first.
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::{ComponentView, SectionKind, Tone};
+use seedbed_view::view::{ComponentView, SectionKind, Tone};
 
 use crate::canvas::{Canvas, Target};
 use crate::model::Lab;

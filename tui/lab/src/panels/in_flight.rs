@@ -1,7 +1,7 @@
 //! The panel that lists messages in flight in order of arrival, showing what will happen next.
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::MessageView;
+use seedbed_view::view::MessageView;
 
 use super::table::Width::{Name, Number, Rest};
 use super::table::{self, Column, column};

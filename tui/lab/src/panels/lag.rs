@@ -3,8 +3,8 @@
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use seedbed_scenarios::view::{self, LagSeries};
 use seedbed_sim::Instant;
+use seedbed_view::view::{self, LagSeries};
 
 use super::{Panel, PanelId, bars, scroll};
 use crate::canvas::{Canvas, Target};

@@ -9,7 +9,7 @@
 //! ```
 
 use ratatui::text::{Line, Span};
-use seedbed_scenarios::view::ReignView;
+use seedbed_view::view::ReignView;
 
 use super::timeline::{label, place};
 use crate::layout::GUTTER;

@@ -1,7 +1,7 @@
 //! The panel that lists each node's role, state, log position and current activity.
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::{NodeState, NodeView};
+use seedbed_view::view::{NodeState, NodeView};
 
 use super::leaders::DEPOSED;
 use super::table::Width::{Name, Number, Rest};

@@ -1,6 +1,6 @@
 //! The panel that lists the clients' operations and marks those that prove an anomaly.
 
-use seedbed_scenarios::view::OperationView;
+use seedbed_view::view::OperationView;
 
 use super::table::Width::{Name, Number, Rest};
 use super::table::{self, Column, column};

@@ -8,8 +8,8 @@
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::view::drawings::Drawing;
-use seedbed_scenarios::view::{
+use seedbed_view::view::drawings::Drawing;
+use seedbed_view::view::{
     Columns, PlacesView, ProtocolSection, RowView, SectionKind, SectionView, TableCell, TableLines,
     Tone,
 };

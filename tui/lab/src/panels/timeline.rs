@@ -3,8 +3,8 @@
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use seedbed_scenarios::view::FaultView;
 use seedbed_sim::Instant;
+use seedbed_view::view::FaultView;
 
 use super::leaders::{self, DEPOSED};
 use super::{Panel, PanelId, bars, scroll};

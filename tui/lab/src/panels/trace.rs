@@ -1,7 +1,7 @@
 //! The panel that describes each trace event and shows the event that caused it.
 
-use seedbed_scenarios::view::LogLine;
 use seedbed_sim::EventId;
+use seedbed_view::view::LogLine;
 
 use super::table::Width::{Name, Number, Rest};
 use super::table::{self, Column, column};

@@ -3,7 +3,7 @@
 
 use ratatui::buffer::Buffer;
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::draw::Paint;
+use seedbed_tools::draw::Paint;
 use ttf_parser::{Face, GlyphId};
 use zeno::{Command, PathBuilder, Style};
 

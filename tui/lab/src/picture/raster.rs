@@ -1,7 +1,7 @@
 //! The rasteriser and the PNG encoder. Both are pure Rust and the fonts are built in, so a picture
 //! is the same everywhere.
 
-use seedbed_scenarios::draw::Paint;
+use seedbed_tools::draw::Paint;
 use ttf_parser::{Face, OutlineBuilder};
 use zeno::{Command, Mask, PathBuilder, Style, Transform};
 

@@ -4,7 +4,7 @@
 use std::fmt::Write;
 
 use ratatui::buffer::Buffer;
-use seedbed_scenarios::visible;
+use seedbed_text::visible;
 
 use super::cells::{self, CellStyle, DIM_OPACITY, Rgb, Symbol};
 use super::shapes::{CELL_HEIGHT, CELL_WIDTH, Shape, Shapes};

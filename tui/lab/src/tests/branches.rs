@@ -1,13 +1,13 @@
 //! Tests of changing a run's settings, faults, messages and operations, and of undoing, comparing,
 //! sweeping and saving.
 
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::nemesis;
-use seedbed_scenarios::session::Keep;
-use seedbed_scenarios::sweep::{self, Outcome, Repeat};
-use seedbed_scenarios::view::NodeState;
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::sweep::{self, Outcome, Repeat};
+use seedbed_model::nemesis;
+use seedbed_session::Keep;
 use seedbed_sim::{Seed, Span};
 use seedbed_test_size::size;
+use seedbed_view::view::NodeState;
 
 use super::{LARGE, SMALL, TestDriver};
 use crate::actions::Key;
@@ -57,7 +57,7 @@ fn a_change_that_is_in_effect_is_not_suggested() {
     // differently.
     let by_hand = Variant::parse(
         "ddia/5-3",
-        seedbed_scenarios::catalog::find("ddia/5-3").unwrap().text,
+        seedbed_model::catalog::find("ddia/5-3").unwrap().text,
     )
     .unwrap();
     let by_hand = by_hand

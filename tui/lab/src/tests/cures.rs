@@ -1,8 +1,8 @@
 //! Changes that look better, or worse, than they are.
 
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::report::ChangedRun;
-use seedbed_scenarios::session::{self, Keep};
+use seedbed_explain::experiment::Variant;
+use seedbed_report::ChangedRun;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 use super::{LARGE, TestDriver};

@@ -5,11 +5,11 @@ use std::rc::Rc;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Position;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::view::NodeView;
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::search::why;
+use seedbed_model::catalog;
 use seedbed_sim::{Fault, Instant};
+use seedbed_view::view::NodeView;
 
 use crate::actions::Key;
 use crate::host::{Flow, Host, Job, Platform, Stage};

@@ -1,10 +1,10 @@
 //! The question, the main picture, the story and the effects of a change.
 
-use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::view::{Emphasis, IncidentKind};
+use seedbed_explain::experiment::Variant;
+use seedbed_model::catalog::CATALOG;
 use seedbed_sim::Instant;
 use seedbed_test_size::{chosen, size};
+use seedbed_view::view::{Emphasis, IncidentKind};
 
 use super::{LARGE, SMALL, TestDriver};
 use crate::layout;

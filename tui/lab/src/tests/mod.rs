@@ -27,7 +27,7 @@ mod tasks;
 mod time;
 mod values;
 
-use seedbed_scenarios::{catalog, file};
+use seedbed_model::{catalog, file};
 use seedbed_test_size::size;
 
 pub(crate) use driven::TestDriver;

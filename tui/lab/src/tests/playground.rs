@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use seedbed_scenarios::view::drawings::engine::{EngineDrawing, Part, PartKind};
 use seedbed_sim::{Seed, Stream};
 use seedbed_test_size::size;
+use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind};
 
 use super::lesson_steps::{answer, lesson, picture};
 use super::{LARGE, SMALL, TestDriver};

@@ -1,10 +1,10 @@
 //! Tests the lesson's screen, and the lessons of the catalog.
 
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::lesson::{Script, Story, Topic};
+use seedbed_model::catalog;
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::lesson::{Script, Story, Topic};
-use seedbed_scenarios::session::Keep;
+use seedbed_session::Keep;
 use seedbed_sim::Seed;
 
 use super::driven::TestDriver;

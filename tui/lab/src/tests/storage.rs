@@ -1,7 +1,7 @@
 //! Tests the storage panel with hand-written storage views and with real runs.
 
-use seedbed_scenarios::view::*;
 use seedbed_sim::NodeId;
+use seedbed_view::view::*;
 
 use super::{LARGE, SMALL, TestDriver};
 use crate::layout::{self, Size};

@@ -4,13 +4,13 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Position;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::session::Keep;
-use seedbed_scenarios::view::marks::Sign;
-use seedbed_scenarios::view::values::{Datum, Landing, ValuesView};
+use seedbed_explain::experiment::Variant;
+use seedbed_model::catalog;
+use seedbed_session::Keep;
 use seedbed_sim::{NodeId, Seed};
 use seedbed_test_size::cases;
+use seedbed_view::view::marks::Sign;
+use seedbed_view::view::values::{Datum, Landing, ValuesView};
 
 use super::lesson_steps::{answer, at_answer, lane, lesson, picture};
 use super::{LARGE, SMALL, TestDriver};

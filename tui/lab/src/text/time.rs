@@ -1,8 +1,8 @@
 //! Formats times for the lab, and parses the times that users type.
 
-use seedbed_scenarios::view::ticks;
-pub use seedbed_scenarios::view::ticks::short;
 use seedbed_sim::{Instant, Span};
+use seedbed_view::view::ticks;
+pub use seedbed_view::view::ticks::short;
 
 /// The number of nanoseconds in an hour.
 pub const HOUR_NANOS: u64 = 3_600_000_000_000;

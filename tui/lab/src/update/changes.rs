@@ -1,8 +1,8 @@
 //! Handles the keys that create a branch or switch between branches.
 
-use seedbed_scenarios::experiment::Change;
-use seedbed_scenarios::view::{FaultView, NodeState};
+use seedbed_explain::experiment::Change;
 use seedbed_sim::{Fault, NodeId};
+use seedbed_view::view::{FaultView, NodeState};
 
 use super::overlays::open_menu;
 use super::{Effect, Reaction, lab};

@@ -20,8 +20,8 @@ pub(crate) use time::show_stop;
 use std::time::Duration;
 
 use ratatui::layout::Position;
-use seedbed_scenarios::experiment::Change;
-use seedbed_scenarios::nemesis::Kind;
+use seedbed_explain::experiment::Change;
+use seedbed_model::nemesis::Kind;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
 use crate::actions::{self, Action, Key};
@@ -89,7 +89,7 @@ pub enum Effect {
     /// Propose a fault of the given kind for a node. The number selects the variant.
     Propose(&'static Kind, NodeId, u64),
     /// Save the branch with this index under this name.
-    Save(usize, String, seedbed_scenarios::experiment::SavedAs),
+    Save(usize, String, seedbed_explain::experiment::SavedAs),
     /// Put this text on the clipboard.
     Copy(String),
     /// Save a picture of the open page or the focused panel.

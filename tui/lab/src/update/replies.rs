@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use seedbed_scenarios::experiment::{Change, Variant};
-use seedbed_scenarios::nemesis::Kind;
-use seedbed_scenarios::view::{CausalityView, ComparisonView, SettingView, SweepView, Trend, View};
+use seedbed_explain::experiment::{Change, Variant};
+use seedbed_model::nemesis::Kind;
 use seedbed_sim::Fault;
+use seedbed_view::view::{CausalityView, ComparisonView, SettingView, SweepView, Trend, View};
 
 use super::{lists, overlays, time};
 use crate::model::{Branch, Command, Explanation, Lab, List, Model, Outcome, Overlay, Snapshot};

@@ -18,9 +18,9 @@ mod tests;
 use std::time::Duration;
 
 use ratatui::layout::Position;
-use seedbed_scenarios::catalog;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::families::Nodes;
+use seedbed_explain::experiment::Variant;
+use seedbed_hosts::Nodes;
+use seedbed_model::catalog;
 use serde::{Deserialize, Serialize};
 
 use crate::actions::{Action, Key, REGISTRY, TimeAction};

@@ -14,9 +14,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, ensure};
 use clap::Args;
-use seedbed_scenarios::course::{AnswerKey, Assigned};
-use seedbed_scenarios::report::shell_word;
-use seedbed_workbench::near::quoted;
+use seedbed_course::{AnswerKey, Assigned};
+use seedbed_report::shell_word;
+use seedbed_text::near::quoted;
 use serde::{Deserialize, Serialize};
 
 use super::catalog::Catalog;

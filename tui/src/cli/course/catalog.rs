@@ -5,9 +5,9 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail, ensure};
+use seedbed_course::{Answer, Files};
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::course::{Answer, Files};
-use seedbed_workbench::near::{nearest, quoted};
+use seedbed_text::near::{nearest, quoted};
 
 use super::chapters;
 use super::exercise::{Exercise, built_in};

@@ -81,8 +81,8 @@ mod tests {
     #[test]
     fn every_lesson_leads_to_an_exercise() {
         let all = built_in();
-        for entry in seedbed_scenarios::catalog::CATALOG {
-            let wanted = seedbed_scenarios::lesson::Presentation::of(entry.text).exercise;
+        for entry in seedbed_model::catalog::CATALOG {
+            let wanted = seedbed_explain::lesson::Presentation::of(entry.text).exercise;
             let exists = all.iter().any(|exercise| Some(exercise.number) == wanted);
             assert!(exists, "{}", entry.name);
         }

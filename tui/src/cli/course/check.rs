@@ -2,7 +2,7 @@
 //! results.
 
 use anyhow::ensure;
-use seedbed_scenarios::course::{Grade, RunCount, Status};
+use seedbed_course::{Grade, RunCount, Status};
 
 use super::exercise::Exercise;
 use super::folder::Folder;

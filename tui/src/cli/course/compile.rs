@@ -10,7 +10,7 @@ use std::fs;
 use std::process::Command;
 
 use anyhow::{Context, bail, ensure};
-use seedbed_scenarios::course::{Exercise, Grade, RunCount, build};
+use seedbed_course::{Exercise, Grade, RunCount, build};
 
 use super::limits::{Ending, Limits};
 use crate::cli::draft::TemporaryFolder;

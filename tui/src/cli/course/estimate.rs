@@ -1,10 +1,10 @@
 //! The exercise whose answers are estimates, which the model of `seedbed disks` checks.
 
+use seedbed_course::{Answer, Grade, RunCount, Status};
+use seedbed_encoding::Value;
+use seedbed_encoding::text::notation;
 use seedbed_inspector::Mistake;
-use seedbed_inspector::encoding::Value;
-use seedbed_inspector::encoding::text::notation;
-use seedbed_scenarios::course::{Answer, Grade, RunCount, Status};
-use seedbed_scenarios::disks::{Fleet, Placement};
+use seedbed_tools::disks::{Fleet, Placement};
 use seedbed_workbench::exercises::wrapped;
 
 use super::exercise::{Exercise, WRITE, solution};

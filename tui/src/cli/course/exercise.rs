@@ -1,9 +1,9 @@
 //! One record for every kind of exercise. The kinds are in separate crates so that the browser's
 //! lab links neither the database nor the inspector.
 
+use seedbed_course::{self as course, DiagnosisExercise, Kind, ProgramExercise};
 use seedbed_inspector::exercises as encoding;
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::course::{self, DiagnosisExercise, Kind, ProgramExercise};
 use seedbed_workbench::exercises::{self as sql, wrapped};
 
 use super::grader::Grader;

@@ -5,9 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
-use seedbed_scenarios::course::Answer;
-use seedbed_scenarios::encoding;
-use seedbed_scenarios::report::shell_word;
+use seedbed_course::Answer;
+use seedbed_report::shell_word;
+use seedbed_text::encoding;
 
 use super::catalog::Catalog;
 use super::exercise::Exercise;

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail, ensure};
 use clap::{Args, ValueEnum};
-use seedbed_scenarios::course::{Grade, Kind, Status};
-use seedbed_scenarios::visible;
+use seedbed_course::{Grade, Kind, Status};
 use seedbed_text::csv::{needs_apostrophe, push_field};
+use seedbed_text::visible;
 use serde::{Deserialize, Serialize};
 
 use super::assign::{Keys, Version};

@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
-use seedbed_inspector::exercises as encoding;
-use seedbed_scenarios::course::{
-    self, Answer, Assigned, DiagnosisExercise, Grade, Kind, ProgramExercise, RunCount, Status,
+use seedbed_course::{
+    self as course, Answer, Assigned, DiagnosisExercise, Grade, Kind, ProgramExercise, RunCount,
+    Status,
 };
-use seedbed_scenarios::report::shell_word;
+use seedbed_inspector::exercises as encoding;
+use seedbed_report::shell_word;
 use seedbed_workbench::exercises as sql;
 
 use super::limits::Limits;

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use clap::{Args, value_parser};
-use seedbed_scenarios::course::{Grade, Status};
+use seedbed_course::{Grade, Status};
 
 use crate::cli::arguments::quantities::parse_bytes;
 

@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use seedbed_scenarios::course::{Answer, Grade, ProgramExercise, RunCount};
-use seedbed_scenarios::programs::{Records, native};
-use seedbed_scenarios::report::shell_word;
+use seedbed_course::{Answer, Grade, ProgramExercise, RunCount};
+use seedbed_programs::{Records, native};
+use seedbed_report::shell_word;
 
 use crate::cli::environment::keep;
 use crate::cli::output::tell;

@@ -5,12 +5,12 @@ use std::io::{self, IsTerminal};
 
 use anyhow::{bail, ensure};
 use clap::Args;
-use seedbed_scenarios::course::{self, Simulation, Variant};
-use seedbed_scenarios::file::ScenarioErrors;
-use seedbed_scenarios::report::Conclusion;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::Keep;
-use seedbed_scenarios::sweep::replay_command;
+use seedbed_course::{self as course, Simulation, Variant};
+use seedbed_explain::search::why;
+use seedbed_explain::sweep::replay_command;
+use seedbed_model::file::ScenarioErrors;
+use seedbed_report::Conclusion;
+use seedbed_session::Keep;
 use seedbed_sim::Span;
 
 use super::exercise::Exercise;

@@ -4,7 +4,7 @@
 //! Glyphs are placed in text order, using the font's kerning. That is not enough for scripts that
 //! join their letters or run from right to left. An SVG leaves such text to its viewer.
 
-use seedbed_scenarios::draw::{Anchor, Area, Look, Paint, Pen, Picture, Point, Shape, Theme};
+use seedbed_tools::draw::{Anchor, Area, Look, Paint, Pen, Picture, Point, Shape, Theme};
 use ttf_parser::{Face, GlyphId};
 use zeno::{Command, Join, PathBuilder, Stroke, Style};
 
@@ -246,9 +246,9 @@ fn kerning(font: &Face<'_>, left: GlyphId, right: GlyphId) -> f32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seedbed_scenarios::draw::{self, Frame};
-    use seedbed_scenarios::session::{self, Keep};
+    use seedbed_session::{self as session, Keep};
     use seedbed_sim::Seed;
+    use seedbed_tools::draw::{self, Frame};
 
     const RED: [u8; 3] = [200, 0, 0];
     const BLUE: [u8; 3] = [0, 0, 200];

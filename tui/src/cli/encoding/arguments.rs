@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand, ValueEnum};
-use seedbed_inspector::encoding::{Format, Framing};
+use seedbed_encoding::{Format, Framing};
 
 const ENCODE_EXAMPLES: &str = r#"Examples:
   seedbed encode ddia

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use seedbed_encoding::Value;
+use seedbed_encoding::text::yaml;
 use seedbed_inspector::Mistake;
-use seedbed_inspector::encoding::Value;
-use seedbed_inspector::encoding::text::yaml;
 
 pub(super) const FILES: [&str; 2] = ["buf.work.yaml", "buf.yaml"];
 

@@ -3,13 +3,13 @@
 use std::io::{self, IsTerminal};
 
 use anyhow::{Context, bail, ensure};
-use seedbed_inspector::encoding::avro::Compression;
-use seedbed_inspector::encoding::schema::{Sources, Typed};
-use seedbed_inspector::encoding::text::notation;
-use seedbed_inspector::encoding::{Error, Format, Framing, Schema};
+use seedbed_encoding::avro::Compression;
+use seedbed_encoding::schema::{Sources, Typed};
+use seedbed_encoding::text::notation;
+use seedbed_encoding::{Error, Format, Framing, Schema};
 use seedbed_inspector::{Decoder, Encoder, Layout, Mistake, decode_text, sample};
 use seedbed_ordered::SortedSet;
-use seedbed_scenarios::draw::{Picture, Theme};
+use seedbed_tools::draw::{Picture, Theme};
 
 use super::arguments::{Decode, DecodeOutput, Display, Encode, EncodeOutput, Lookup};
 use super::files::{self, Store};

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use anyhow::{anyhow, bail};
-use seedbed_inspector::encoding::evolve::{self, Direction, Options, ThriftProtocol};
-use seedbed_inspector::encoding::schema::{Language, Sources};
+use seedbed_encoding::evolve::{self, Direction, Options, ThriftProtocol};
+use seedbed_encoding::schema::{Language, Sources};
 use seedbed_inspector::{Evolution, Mistake, Version};
-use seedbed_scenarios::families::upgrade_scenario;
+use seedbed_model::families::upgrade_scenario;
 
 use super::accepted::AcceptedFile;
 use super::arguments::{

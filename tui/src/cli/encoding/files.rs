@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use anyhow::{Context, ensure};
-use seedbed_inspector::encoding::avro::{Container, Header};
-use seedbed_inspector::encoding::protobuf::descriptor_set;
-use seedbed_inspector::encoding::schema::{Files, Sources};
-use seedbed_inspector::encoding::text::entities;
-use seedbed_inspector::encoding::{self, Schema, parquet};
+use seedbed_encoding::avro::{Container, Header};
+use seedbed_encoding::protobuf::descriptor_set;
+use seedbed_encoding::schema::{Files, Sources};
+use seedbed_encoding::text::entities;
+use seedbed_encoding::{self as encoding, Schema, parquet};
 use seedbed_inspector::{Mistake, decode_text};
 use seedbed_ordered::{SortedMap, SortedSet};
 

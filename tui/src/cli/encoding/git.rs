@@ -10,7 +10,7 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::rc::Rc;
 
 use anyhow::{Context, bail, ensure};
-use seedbed_inspector::encoding::text::notation;
+use seedbed_encoding::text::notation;
 use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::files::{BYTES_MAX, Entry};

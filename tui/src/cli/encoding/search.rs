@@ -1,7 +1,7 @@
 //! Finds the schema files of a project, and the folders in which their imports start.
 
 use anyhow::ensure;
-use seedbed_inspector::encoding::schema::Language;
+use seedbed_encoding::schema::Language;
 use seedbed_ordered::SortSlice;
 
 use super::buf;

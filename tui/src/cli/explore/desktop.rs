@@ -7,8 +7,8 @@ use std::path::Path;
 use crossterm::clipboard::CopyToClipboard;
 use crossterm::execute;
 use ratatui::buffer::Buffer;
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::visible;
+use seedbed_explain::search::why;
+use seedbed_text::visible;
 
 use crate::cli::output::OutputFile;
 use crate::cli::workers;

@@ -5,14 +5,15 @@ use std::path::PathBuf;
 use anyhow::Error;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
+use seedbed_explain::lesson::Presentation;
+use seedbed_explain::lesson::{Story, anchors};
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Goal;
 use seedbed_lab::{canvas, draw, text};
-use seedbed_scenarios::lesson::Presentation;
-use seedbed_scenarios::lesson::{Story, anchors};
-use seedbed_scenarios::session::Keep;
-use seedbed_scenarios::{encoding, file};
+use seedbed_model::file;
+use seedbed_session::Keep;
 use seedbed_sim::{Instant, Seed};
+use seedbed_text::encoding;
 
 use crate::cli::arguments::{self, Which, parse_size};
 use crate::cli::exit::Exit;
@@ -64,7 +65,7 @@ pub(in crate::cli) fn print_lesson(
                 "{:>9}  {anchor}  # {what}",
                 text::short(at.since(Instant::ZERO))
             );
-            print(&format!("{}\n", seedbed_scenarios::visible::line(&line)))?;
+            print(&format!("{}\n", seedbed_text::visible::line(&line)))?;
         }
         return Ok(Exit::Done);
     }

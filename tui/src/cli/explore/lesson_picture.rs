@@ -2,11 +2,11 @@
 
 use anyhow::Error;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
+use seedbed_explain::lesson::Presentation;
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Model;
 use seedbed_lab::theme::Theme;
-use seedbed_scenarios::draw;
-use seedbed_scenarios::lesson::Presentation;
+use seedbed_tools::draw;
 
 use crate::cli::Environment;
 use crate::cli::arguments::parse_size;

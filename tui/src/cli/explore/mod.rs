@@ -19,9 +19,9 @@ use std::io::{self, IsTerminal};
 
 use anyhow::{Error, ensure};
 use clap::Args;
-use seedbed_scenarios::course::{Exercise, Simulation};
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::file;
+use seedbed_course::{Exercise, Simulation};
+use seedbed_explain::experiment::Variant;
+use seedbed_model::file;
 use seedbed_sim::{Instant, Span};
 
 use self::preferences_file::PreferencesFile;
@@ -270,8 +270,8 @@ fn theme_of_terminal() -> Theme {
 
 #[cfg(test)]
 mod tests {
-    use seedbed_scenarios::course::{self, Answer, EXERCISES, Kind};
-    use seedbed_scenarios::session::Keep;
+    use seedbed_course::{self as course, Answer, EXERCISES, Kind};
+    use seedbed_session::Keep;
     use seedbed_test_size::chosen;
 
     use super::*;

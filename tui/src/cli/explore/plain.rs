@@ -3,17 +3,17 @@
 
 use std::sync::Arc;
 
+use seedbed_checkers::measures::{Access, availability_of};
+use seedbed_explain::experiment::Variant;
+use seedbed_explain::lesson::{Script, Story, SubjectReadings, Topic};
+use seedbed_explain::search::why;
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::experiment::Variant;
-use seedbed_scenarios::lesson::{Script, Story, SubjectReadings, Topic};
-use seedbed_scenarios::measures::{Access, availability_of};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{Keep, Session};
-use seedbed_scenarios::view::{
+use seedbed_session::{Keep, Session};
+use seedbed_sim::{Instant, Seed, Span};
+use seedbed_text::visible;
+use seedbed_view::view::{
     ExplanationView, IncidentView, OperationState, OperationView, Trend, View, Window,
 };
-use seedbed_scenarios::visible;
-use seedbed_sim::{Instant, Seed, Span};
 
 use super::Desktop;
 use crate::cli::output::print;

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use anyhow::Context;
-use seedbed_scenarios::encoding;
-use seedbed_scenarios::file::Diagnostic;
+use seedbed_model::file::Diagnostic;
+use seedbed_text::encoding;
 use toml_edit::{Document, DocumentMut, InlineTable, Item, Key, Value};
 
 use crate::cli::output::{self, OutputFile};

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::ensure;
-use seedbed_scenarios::encoding;
+use seedbed_text::encoding;
 use serde::{Deserialize, Serialize};
 
 use crate::cli::output::{self, OutputFile};

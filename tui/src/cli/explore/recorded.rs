@@ -10,9 +10,9 @@ use seedbed_lab::layout::Size;
 use seedbed_lab::recorded::{Viewer, line_of};
 use seedbed_lab::theme::Theme;
 use seedbed_lab::update::Input;
-use seedbed_scenarios::recorded::RecordedRun;
-use seedbed_scenarios::{encoding, visible};
 use seedbed_sim::{Instant, Span};
+use seedbed_text::{encoding, visible};
+use seedbed_tools::recorded::RecordedRun;
 
 use super::{Options, Screen, terminal};
 use crate::cli::output::print;

@@ -7,7 +7,7 @@ use std::sync::Mutex;
 use std::{fs, mem};
 
 use seedbed_lab::model::Lab;
-use seedbed_scenarios::visible;
+use seedbed_text::visible;
 
 use super::preferences_file;
 use crate::cli::output::{self, OutputFile};

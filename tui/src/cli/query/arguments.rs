@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use anyhow::bail;
 use clap::builder::{PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
 use clap::{ArgMatches, Args, FromArgMatches, ValueEnum, value_parser};
-use seedbed_inspector::encoding;
+use seedbed_encoding as encoding;
 use seedbed_ordered::SortSlice;
+use seedbed_query::sql::dump::Dialect;
+use seedbed_query::{self as query, Cluster, Language, Layout, TableEngine};
 use seedbed_workbench::DISK_BYTES_DEFAULT;
 use seedbed_workbench::load::{self, DateOrder, Decimal};
 use seedbed_workbench::navigation::Model;
-use seedbed_workbench::query::sql::dump::Dialect;
-use seedbed_workbench::query::{self, Cluster, Language, Layout, TableEngine};
 use seedbed_workbench::render::Format;
 use seedbed_workbench::sample::{self, Sample};
 

@@ -2,11 +2,12 @@
 
 use anyhow::bail;
 use seedbed_ordered::SortedSet;
+use seedbed_query::{Database, Error, Layout};
+use seedbed_sim::Disk;
+use seedbed_text::near::{alternatives, quoted};
 use seedbed_workbench::compare::{Comparison, Design, Question, Task, Workload};
-use seedbed_workbench::near::{alternatives, quoted};
-use seedbed_workbench::query::{Database, Error, Layout};
 use seedbed_workbench::render::Format;
-use seedbed_workbench::{Disk, Script, simulated_disk};
+use seedbed_workbench::{Script, simulated_disk};
 
 use super::arguments::Arguments;
 use super::inputs::{Inputs, parse_all};

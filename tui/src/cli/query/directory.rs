@@ -6,9 +6,10 @@ use std::path::Path;
 
 use anyhow::{Context, bail};
 use seedbed_ordered::SortSlice;
+use seedbed_query::{Database, Options};
+use seedbed_sim::Disk;
 use seedbed_sim::{FileDisk, ReadOnlyDisk};
-use seedbed_workbench::query::{Database, Options};
-use seedbed_workbench::{Disk, directory};
+use seedbed_workbench::directory;
 
 use super::advised;
 use crate::cli::console::Console;

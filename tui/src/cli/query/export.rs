@@ -3,13 +3,11 @@
 use std::ops::ControlFlow;
 
 use anyhow::{Context, ensure};
+use seedbed_encoding::table::{Column, Kind, Table};
+use seedbed_encoding::text::notation::parse_hex;
+use seedbed_encoding::{Format, Value as Cell};
 use seedbed_inspector::Mistake;
-use seedbed_inspector::encoding::table::{Column, Kind, Table};
-use seedbed_inspector::encoding::text::notation::parse_hex;
-use seedbed_inspector::encoding::{Format, Value as Cell};
-use seedbed_workbench::query::{
-    Database, Decimal, Language, Sink, Statement, Type, Value, catalog,
-};
+use seedbed_query::{Database, Decimal, Language, Sink, Statement, Type, Value, catalog};
 use seedbed_workbench::{Script, diagnose};
 
 /// Collects rows until they exceed the memory limit.

@@ -6,12 +6,12 @@ use std::path::Path;
 
 use anyhow::{Context, anyhow, bail};
 use indicatif::ProgressBar;
+use seedbed_query::Language;
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::encoding::Decoder;
+use seedbed_text::near::alternatives;
 use seedbed_workbench::Script;
 use seedbed_workbench::load::{Dump, Survey, table_name};
-use seedbed_workbench::near::alternatives;
-use seedbed_workbench::query::Language;
 use seedbed_workbench::sample::Sample;
 
 use super::arguments::{Arguments, Encoding, Request, SampleRequest, split_name};

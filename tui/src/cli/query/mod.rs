@@ -25,7 +25,7 @@ use std::path::Path;
 
 use anyhow::{anyhow, bail};
 use clap::ArgMatches;
-use seedbed_workbench::query::{Database, Error, Layout, TableEngine};
+use seedbed_query::{Database, Error, Layout, TableEngine};
 use seedbed_workbench::{advice, navigation, simulated_disk};
 
 pub use super::console::Transcript;

@@ -3,11 +3,11 @@
 use std::ops::ControlFlow;
 
 use anyhow::{Context, bail};
+use seedbed_query::sql::dump::Losses;
+use seedbed_query::{Database, Language, Report, Statement};
 use seedbed_sim::Seed;
 use seedbed_workbench::Script;
 use seedbed_workbench::load::{LoadError, load_rdf_xml, load_turtle};
-use seedbed_workbench::query::sql::dump::Losses;
-use seedbed_workbench::query::{Database, Language, Report, Statement};
 use seedbed_workbench::render::{self, Format, ResultWriter, counted};
 
 use super::advised;

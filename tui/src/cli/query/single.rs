@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal};
 
 use anyhow::{bail, ensure};
-use seedbed_workbench::query::{Database, Report, Sink, Statement};
+use seedbed_query::{Database, Report, Sink, Statement};
 use seedbed_workbench::{Script, diagnose, render};
 
 use super::arguments::Arguments;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::{Args, Subcommand, ValueEnum, value_parser};
-use seedbed_scenarios::{store, workload};
+use seedbed_store::{store, workload};
 
 use crate::cli::arguments::{Format, Seed};
 

@@ -19,8 +19,8 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
-use seedbed_scenarios::store::{Opening, Store, StoreError};
 use seedbed_sim::FileDisk;
+use seedbed_store::store::{Opening, Store, StoreError};
 use serde_json::json;
 
 use super::arguments::Told;

@@ -5,10 +5,10 @@ use std::path::Path;
 use std::time::Instant;
 
 use anyhow::Context;
-use seedbed_scenarios::store::bench::{BenchOptions, Measured};
-use seedbed_scenarios::store::{Opening, SCHEMA, Store};
-use seedbed_scenarios::workload::{self, CATALOG, Sizes, Workload};
 use seedbed_sim::FileDisk;
+use seedbed_store::store::bench::{BenchOptions, Measured};
+use seedbed_store::store::{Opening, SCHEMA, Store};
+use seedbed_store::workload::{self, CATALOG, Sizes, Workload};
 use serde_json::{Value, json};
 
 use super::arguments::{BenchArguments, Options};

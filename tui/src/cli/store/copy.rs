@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::bail;
-use seedbed_scenarios::store::MARKER_NAME;
 use seedbed_sim::FileDisk;
+use seedbed_store::store::MARKER_NAME;
 
 use super::check_empty;
 use crate::cli::draft::{self, Draft, mode_of, set_access};

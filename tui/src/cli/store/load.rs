@@ -7,8 +7,8 @@ use std::path::Path;
 
 use anyhow::Context;
 use indicatif::ProgressBar;
-use seedbed_scenarios::store::Store;
-use seedbed_scenarios::store::rows::{Form, Reader, Spelling, VALUE_BYTES_MAX};
+use seedbed_store::store::Store;
+use seedbed_store::store::rows::{Form, Reader, Spelling, VALUE_BYTES_MAX};
 use seedbed_text::near::quoted;
 use serde_json::json;
 

@@ -18,9 +18,9 @@ use std::ops::ControlFlow;
 use std::path::Path;
 
 use anyhow::{Context, anyhow, bail};
-use seedbed_scenarios::store::rows::{Spelling, Table, cells, push_line, spell, unspell};
-use seedbed_scenarios::store::{Opening, Range, SCHEMA, Store, StoreError};
 use seedbed_sim::{FileDisk, ReadOnlyDisk};
+use seedbed_store::store::rows::{Spelling, Table, cells, push_line, spell, unspell};
+use seedbed_store::store::{Opening, Range, SCHEMA, Store, StoreError};
 use serde_json::{Value, json};
 
 use super::arguments::Format;

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
-use seedbed_scenarios::store::{Opening, Salvaged, Store, StoreError};
 use seedbed_sim::{FileDisk, ReadOnlyDisk};
+use seedbed_store::store::{Opening, Salvaged, Store, StoreError};
 use serde_json::{Value, json};
 
 use super::arguments::Told;

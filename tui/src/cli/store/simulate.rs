@@ -1,6 +1,6 @@
 //! The `seedbed store simulate` command, which compares compaction policies without a store.
 
-use seedbed_scenarios::store::simulate::{
+use seedbed_store::store::simulate::{
     Levelled, Pattern, Policy, SimulationOptions, Tiered, compare,
 };
 

@@ -4,10 +4,10 @@ use std::io;
 use std::path::PathBuf;
 
 use anyhow::{Context, bail, ensure};
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::sweep::{
+use seedbed_explain::sweep::{
     Counter, FileHeader, Header, Reader, Repeat, Settings, Tally, Until, merge,
 };
+use seedbed_model::file::Scenario;
 
 use super::file::{self, Entry, Lines};
 use super::runner::Runner;
@@ -147,7 +147,7 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
             strategy: file::strategy_of(part.lines.path()),
         });
         Ok(Runner {
-            effects: seedbed_scenarios::sweep::EffectTally::default(),
+            effects: seedbed_explain::sweep::EffectTally::default(),
             scenario: &scenario,
             jobs: workers::count(None),
             repeat: Repeat::Once,

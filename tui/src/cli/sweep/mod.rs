@@ -1,7 +1,7 @@
 //! The `seedbed sweep` and `seedbed merge` commands, which run many seeds across threads and
 //! machines and produce a single result.
 //!
-//! The sweep logic (lines, ordering, shards and summaries) is in [`seedbed_scenarios::sweep`]. This
+//! The sweep logic (lines, ordering, shards and summaries) is in [`seedbed_explain::sweep`]. This
 //! module adds the threads, the files and the progress bar.
 
 mod file;
@@ -17,14 +17,14 @@ use std::time::Instant;
 
 use anyhow::{Context, bail};
 use clap::{Arg, ArgAction, ArgMatches, Command, FromArgMatches};
-use seedbed_lab::text::explore_command_for;
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::programs::native;
-use seedbed_scenarios::session::determinism::Difference;
-use seedbed_scenarios::sweep::{
+use seedbed_explain::sweep::{
     Counter, EffectTally, FileHeader, Gap, Header, Repeat, SeedResult, Seeds, Settings, Shard,
     Tally, Until,
 };
+use seedbed_lab::text::explore_command_for;
+use seedbed_model::file::Scenario;
+use seedbed_programs::native;
+use seedbed_session::determinism::Difference;
 
 pub(super) use self::search::{HuntOptions, SearchOptions};
 pub(super) use self::wanted::Wanted;

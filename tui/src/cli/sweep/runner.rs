@@ -10,12 +10,12 @@ use std::fs::File;
 use std::io::{BufWriter, Seek, Write};
 
 use anyhow::{Context, bail};
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::search::hunt::Hunt;
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::sweep::{
+use seedbed_explain::search::hunt::Hunt;
+use seedbed_explain::sweep::{
     self, EffectTally, FileHeader, Header, Reader, Repeat, SeedResult, Seeds,
 };
+use seedbed_model::file::Scenario;
+use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
 use super::file::{Entry, Lines};

@@ -6,11 +6,11 @@ use anyhow::{anyhow, ensure};
 use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser};
 use clap::parser::ValueSource;
 use clap::{ArgGroup, ArgMatches, Args, Command, FromArgMatches, value_parser};
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::search::Finding;
-use seedbed_scenarios::search::every_fault::EveryFault;
-use seedbed_scenarios::search::hunt::{Hazard, Hunt, Strategy};
-use seedbed_scenarios::sweep::option_name;
+use seedbed_explain::search::Finding;
+use seedbed_explain::search::every_fault::EveryFault;
+use seedbed_explain::search::hunt::{Hazard, Hunt, Strategy};
+use seedbed_explain::sweep::option_name;
+use seedbed_model::file::{self, Scenario};
 use seedbed_sim::Seed;
 
 use super::Request;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::{bail, ensure};
 use clap::{Arg, ArgMatches, value_parser};
-use seedbed_scenarios::sweep::{EffectTally, FileHeader, Header, Reader, Repeat, Settings};
+use seedbed_explain::sweep::{EffectTally, FileHeader, Header, Reader, Repeat, Settings};
 
 use super::file::{self, Entry, Lines};
 use super::runner::Runner;

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Command, ValueEnum, value_parser};
-use seedbed_scenarios::checkers::isolation::IsolationLevel;
-use seedbed_scenarios::families::Program;
-use seedbed_scenarios::file::CLIENTS_MAX;
-use seedbed_scenarios::sweep::Seeds;
+use seedbed_checkers::checkers::isolation::IsolationLevel;
+use seedbed_explain::sweep::Seeds;
+use seedbed_model::families::Program;
+use seedbed_model::file::CLIENTS_MAX;
 
 use crate::cli::arguments::{Format, ReportLayout, Seed};
 use crate::cli::program::{HEADING, ProgramOptions};

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::Context;
+use seedbed_checkers::history::History;
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::history::History;
-use seedbed_scenarios::programs::Record;
+use seedbed_programs::Record;
 
 use crate::cli::draft::Draft;
 use crate::cli::program::RECORD_FILE;

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::ensure;
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::programs::{Record, Tier};
-use seedbed_scenarios::search::Finding;
-use seedbed_scenarios::sweep::{FileHeader, Header, Line, Ordered, SeedResult, Tally, Until};
+use seedbed_explain::search::Finding;
+use seedbed_explain::sweep::{FileHeader, Header, Line, Ordered, SeedResult, Tally, Until};
+use seedbed_model::file::Scenario;
+use seedbed_programs::{Record, Tier};
 
 use super::arguments::Arguments;
 use super::folder::{self, Contents};

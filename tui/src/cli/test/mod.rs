@@ -17,16 +17,16 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::ensure;
 use clap::{ArgMatches, FromArgMatches};
-use seedbed_scenarios::checkers::isolation::IsolationLevel;
-use seedbed_scenarios::checkers::workloads::PROGRAM_ERROR;
-use seedbed_scenarios::file::{self, Scenario};
-use seedbed_scenarios::programs::{Event, Problem, Record, Records, Tier};
-use seedbed_scenarios::report::{NarratedReport, Report, run_command, shell_word};
-use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_scenarios::sweep::{Header, Line, Ran, Seeds, Tally, Until};
-use seedbed_scenarios::visible;
+use seedbed_checkers::checkers::isolation::IsolationLevel;
+use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
+use seedbed_explain::search::why;
+use seedbed_explain::sweep::{Header, Line, Ran, Seeds, Tally, Until};
+use seedbed_model::file::{self, Scenario};
+use seedbed_programs::{Event, Problem, Record, Records, Tier};
+use seedbed_report::{NarratedReport, Report, run_command, shell_word};
+use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
+use seedbed_text::visible;
 
 pub(super) use arguments::{NAME, command};
 

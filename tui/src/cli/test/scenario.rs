@@ -1,10 +1,10 @@
 //! Translates the arguments of `seedbed test` into the text of a scenario file.
 
 use anyhow::ensure;
+use seedbed_checkers::checkers::isolation::IsolationLevel;
+use seedbed_model::families::Program;
+use seedbed_model::file::{self, CLIENTS_MAX, FAULTS_MAX, LOAD_OPERATIONS_MAX};
 use seedbed_ordered::{SortSlice, SortedSet};
-use seedbed_scenarios::checkers::isolation::IsolationLevel;
-use seedbed_scenarios::families::Program;
-use seedbed_scenarios::file::{self, CLIENTS_MAX, FAULTS_MAX, LOAD_OPERATIONS_MAX};
 
 use super::arguments::{Arguments, Concurrency, LatencyShape, NODES_MAX, Nemesis};
 

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use seedbed_scenarios::programs::Remark;
+use seedbed_programs::Remark;
 
 use super::Script;
 

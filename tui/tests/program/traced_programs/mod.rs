@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
-use seedbed_scenarios::programs::{
+use seedbed_programs::{
     Boot, DiskRules, Event, Input, Output, Position, Problem, Program, Record, Remark, Tier, native,
 };
 use seedbed_sim::{Span, WallTime};

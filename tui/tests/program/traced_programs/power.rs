@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use seedbed_scenarios::programs::{DiskRules, Remark};
+use seedbed_programs::{DiskRules, Remark};
 use seedbed_sim::CrashPolicy;
 
 use super::{Node, Script};

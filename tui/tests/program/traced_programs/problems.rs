@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use seedbed_scenarios::programs::{Event, Problem, Tier};
+use seedbed_programs::{Event, Problem, Tier};
 
 use super::{Script, open};
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use seedbed_scenarios::programs::{Problem, Record, Tier, native};
+use seedbed_programs::{Problem, Record, Tier, native};
 
 use super::{Node, Script};
 

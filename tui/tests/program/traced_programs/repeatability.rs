@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::thread;
 
-use seedbed_scenarios::programs::{Event, Tier};
+use seedbed_programs::{Event, Tier};
 use seedbed_sim::Span;
 
 use super::{Node, Script, open};

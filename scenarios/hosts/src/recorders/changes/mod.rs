@@ -8,13 +8,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_crdt::versioning::{ActorId, VersionVector};
 use seedbed_model::cluster::recorder::{Observed, Recorder, RunState, Step};
 use seedbed_model::families::words;
+use seedbed_multi_leader::{Change, Config, Message, Node, Note, Settings, Update};
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::replication::multi_leader::{
-    Change, Config, Message, Node, Note, Settings, Update,
-};
-use seedbed_protocols::versioning::{ActorId, VersionVector};
 use seedbed_sim::{Instant, NodeId};
 use seedbed_view::view::ProtocolSection;
 

@@ -4,10 +4,10 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use seedbed_crdt::versioning::VersionVector;
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
+use seedbed_multi_leader::Update;
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::replication::multi_leader::Update;
-use seedbed_protocols::versioning::VersionVector;
 use seedbed_report::text::plural;
 use seedbed_sim::{Instant, NodeId};
 use seedbed_view::view::{

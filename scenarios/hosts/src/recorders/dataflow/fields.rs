@@ -5,8 +5,8 @@ use std::ops::Range;
 use seedbed_encoding::text::notation;
 use seedbed_encoding::{Annotation, Codec, Format, Role, Step, Value};
 use seedbed_model::families::words;
-use seedbed_protocols::services::{Damage, DamageKind, Encoded, Schema, Version};
 use seedbed_report::text::plural;
+use seedbed_services::{Damage, DamageKind, Encoded, Schema, Version};
 use seedbed_view::view::ColumnStyle::{Optional, Text};
 use seedbed_view::view::{TableCell, TableColumn, TableRow, TableView, Tone};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use seedbed_protocols::services::{Gauges, Node, Place};
+use seedbed_services::{Gauges, Node, Place};
 use seedbed_sim::NodeId;
 
 use super::{Clock, State};

@@ -1,6 +1,6 @@
 //! Shows the logs of brokers, with each consumer's position in them.
 
-use seedbed_protocols::services::Backlog;
+use seedbed_services::Backlog;
 use seedbed_view::view::{BarsView, PartKind, PartView, ProtocolSection, RowView, SectionView};
 
 use super::{State, settings};

@@ -7,7 +7,7 @@ use seedbed_checkers::checkers::dataflow::operation_of;
 use seedbed_checkers::history::{self, Completion};
 use seedbed_model::cluster::recorder::{Contents, Observed, Step, StoreAccess};
 use seedbed_model::families::{client_version, words};
-use seedbed_protocols::services::{
+use seedbed_services::{
     DamageKind, Message, Node, Note, Operation, Phase, Place, Request, System, Version,
 };
 use seedbed_sim::{Datum, EventId, Instant, NodeId};

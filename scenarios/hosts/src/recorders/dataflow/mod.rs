@@ -27,7 +27,7 @@ use seedbed_model::cluster::Hosted;
 use seedbed_model::cluster::recorder::{Contents, Observed, Recorder, RunState, Step, StoryScope};
 use seedbed_model::families::words;
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::services::{Damage, DamageKind, Node, Note, Settings};
+use seedbed_services::{Damage, DamageKind, Node, Note, Settings};
 use seedbed_sim::{Datum, EventId, Instant, NodeId, TraceLevel};
 use seedbed_view::draw::scene::Annotations;
 use seedbed_view::view::values::ValuesView;

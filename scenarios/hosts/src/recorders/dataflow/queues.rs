@@ -1,6 +1,6 @@
 //! Shows the requests that wait at services, and the messages that wait for consumers.
 
-use seedbed_protocols::services::Backlog;
+use seedbed_services::Backlog;
 use seedbed_view::view::ColumnStyle::{Number, Text};
 use seedbed_view::view::{
     Plot, ProtocolSection, SectionKind, Series, SeriesUnit, TableCell, TableRow, TableView, Tone,

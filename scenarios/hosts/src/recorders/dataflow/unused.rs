@@ -5,11 +5,11 @@ use seedbed_model::families::{Protocol, policy_fields};
 use seedbed_model::file::fields::changes;
 use seedbed_model::file::model::{ChangeAction, Scenario, TimedChange};
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::services::{
+use seedbed_report::text::plural;
+use seedbed_services::{
     Endpoint, Message, Node, Operation, Place, Policy, Service, Settings, Step, StepUsage, Target,
     Usage, Version,
 };
-use seedbed_report::text::plural;
 use seedbed_sim::EventId;
 use seedbed_text::words::list;
 

@@ -2,7 +2,7 @@
 
 use seedbed_model::families::words;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::services::{Gauges, Phase, Place, Settings, Version};
+use seedbed_services::{Gauges, Phase, Place, Settings, Version};
 use seedbed_view::view::{Plot, ProtocolSection, Series, SeriesUnit, Tone};
 
 use super::gauges::{Sample, Samples};

@@ -3,7 +3,7 @@
 use imbl::{OrdMap, Vector};
 use seedbed_model::cluster::recorder::{Observed, Step};
 use seedbed_model::families::words;
-use seedbed_protocols::partitioning::{Message, Node, Note, Range};
+use seedbed_partitioning::{Message, Node, Note, Range};
 use seedbed_report::text::plural;
 use seedbed_sim::{Instant, NodeId};
 use seedbed_view::view::marks::{Mark, Sign};

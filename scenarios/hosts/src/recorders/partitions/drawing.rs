@@ -1,7 +1,7 @@
 //! Builds the picture of a partitioned cluster from what its nodes believe.
 
 use seedbed_ordered::SortedSet;
-use seedbed_protocols::partitioning::{Index, Partition, Placement, Range};
+use seedbed_partitioning::{Index, Partition, Placement, Range};
 use seedbed_report::text::plural;
 use seedbed_sim::{NodeId, NodeState};
 use seedbed_view::view::drawings::partitions::{Block, NodeBox, PartitionsDrawing};

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use seedbed_model::cluster::recorder::RunState;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::partitioning::{Index, Node, Partition, Query, Settings, terms};
+use seedbed_partitioning::{Index, Node, Partition, Query, Settings, terms};
 use seedbed_sim::NodeId;
 use seedbed_view::view::ColumnStyle::Text;
 use seedbed_view::view::marks::{Mark, Sign};

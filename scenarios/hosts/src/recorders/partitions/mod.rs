@@ -15,9 +15,7 @@ use imbl::OrdMap;
 use seedbed_model::cluster::recorder::{Observed, Recorder, RunState, Step};
 use seedbed_model::families::words;
 use seedbed_ordered::SortedSet;
-use seedbed_protocols::partitioning::{
-    Config, DataNode, Node, Note, Partition, Range, Settings, Usage,
-};
+use seedbed_partitioning::{Config, DataNode, Node, Note, Partition, Range, Settings, Usage};
 use seedbed_report::text::plural;
 use seedbed_sim::NodeId;
 use seedbed_view::view::drawings::Drawing;

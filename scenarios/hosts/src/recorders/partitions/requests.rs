@@ -3,7 +3,7 @@
 use seedbed_checkers::history::{Function, Operation, Value};
 use seedbed_checkers::measures::{WrongQuery, wrong_queries};
 use seedbed_model::families::words;
-use seedbed_protocols::partitioning::Query;
+use seedbed_partitioning::Query;
 use seedbed_report::text::plural;
 use seedbed_sim::NodeId;
 use seedbed_view::view::drawings::partitions::RequestLine;

@@ -1,9 +1,9 @@
 //! Formats requests for the cells of the quorum table and the summaries of highlights.
 
 use bytes::Bytes;
+use seedbed_base::kv::{Content, Operation};
+use seedbed_leaderless::Record;
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
-use seedbed_protocols::kv::{Content, Operation};
-use seedbed_protocols::replication::leaderless::Record;
 use seedbed_sim::{DropReason, NodeId, Reason};
 use seedbed_view::view::{TableCell, Tone};
 

@@ -1,7 +1,7 @@
 //! Tracks the request state that only a coordinator has: the consistency levels, the times at which
 //! they are met, and the coordinator's own responses.
 
-use seedbed_protocols::replication::leaderless::RequestProgress;
+use seedbed_leaderless::RequestProgress;
 use seedbed_sim::NodeId;
 
 use super::request::{CatchUp, Request, RequestResult, Response};

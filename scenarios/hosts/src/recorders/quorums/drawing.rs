@@ -1,9 +1,9 @@
 //! Builds a lesson's picture of a key's replicas, between the quorums of its latest requests.
 
 use bytes::Bytes;
+use seedbed_base::kv::Operation;
+use seedbed_leaderless::{Config, Conflicts, QuorumSizes};
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
-use seedbed_protocols::kv::Operation;
-use seedbed_protocols::replication::leaderless::{Config, Conflicts, QuorumSizes};
 use seedbed_report::text::plural;
 use seedbed_sim::{NodeId, Reason, Span};
 use seedbed_view::view::drawings::quorums::{Answer, Quorum, QuorumsDrawing};

@@ -1,10 +1,10 @@
 //! Describes what each replica in a lesson's picture stores, and what has happened to it.
 
 use bytes::Bytes;
+use seedbed_base::inspect::{Inspect, StoredValue};
+use seedbed_base::kv::Content;
+use seedbed_leaderless::{Config, Note};
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
-use seedbed_protocols::inspect::{Inspect, StoredValue};
-use seedbed_protocols::kv::Content;
-use seedbed_protocols::replication::leaderless::{Config, Note};
 use seedbed_sim::{Fault, Instant, NodeId, Span};
 use seedbed_view::view::drawings::quorums::Replica;
 use seedbed_view::view::marks::{Mark, Sign};

@@ -1,8 +1,8 @@
 //! Extracts information about requests from messages and notes: responses, losses, hints, and the
 //! records that let a replica catch up.
 
-use seedbed_protocols::replication::leaderless::{Message, Node, Note, ring_position};
-use seedbed_protocols::replication::log::Call;
+use seedbed_base::replication::log::Call;
+use seedbed_leaderless::{Message, Node, Note, ring_position};
 use seedbed_sim::{DropReason, EventId, NodeId, Reason};
 
 use super::holdings::Milestone;

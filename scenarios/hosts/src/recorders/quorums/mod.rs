@@ -24,11 +24,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::kv::Operation;
+use seedbed_base::replication::log::Call;
+use seedbed_leaderless::{Node, Record, ring_position};
 use seedbed_model::cluster::recorder::{Observed, Recorder, RunState, Step};
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::kv::Operation;
-use seedbed_protocols::replication::leaderless::{Node, Record, ring_position};
-use seedbed_protocols::replication::log::Call;
 use seedbed_sim::{EventId, Instant, NodeId};
 use seedbed_view::view::ProtocolSection;
 use seedbed_view::view::drawings::Drawing;

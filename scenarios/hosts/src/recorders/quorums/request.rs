@@ -1,9 +1,9 @@
 //! An observer's record of one request to the replicas of a key.
 
 use bytes::Bytes;
-use seedbed_protocols::kv::Operation;
-use seedbed_protocols::replication::leaderless::Record;
-use seedbed_protocols::replication::log::Call;
+use seedbed_base::kv::Operation;
+use seedbed_base::replication::log::Call;
+use seedbed_leaderless::Record;
 use seedbed_sim::{DropReason, Instant, NodeId, Reason, Span};
 
 use super::State;

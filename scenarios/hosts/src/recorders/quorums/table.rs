@@ -8,9 +8,9 @@
 //!                                                   → repaired
 //! ```
 
+use seedbed_leaderless::{Config, Overlap, QuorumSizes};
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
 use seedbed_ordered::SortSlice;
-use seedbed_protocols::replication::leaderless::{Config, Overlap, QuorumSizes};
 use seedbed_report::text::plural;
 use seedbed_sim::NodeId;
 use seedbed_view::view::{

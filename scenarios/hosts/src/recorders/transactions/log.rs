@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 use seedbed_checkers::history::{Function, Operation, OperationId};
-use seedbed_protocols::transactions::{
+use seedbed_sim::{EventId, Instant, NodeId};
+use seedbed_transactions::{
     Cause, Command, Commit, Keys, Lock, Message, Note, Program, Row, Timestamp, TransactionId,
 };
-use seedbed_sim::{EventId, Instant, NodeId};
 use seedbed_view::draw::scene::{Annotations, Period};
 use seedbed_view::view::values::When;
 use seedbed_view::view::{TableCell, Tone};

@@ -3,9 +3,9 @@
 use bytes::Bytes;
 use seedbed_checkers::checkers::isolation::transaction_name;
 use seedbed_ordered::SortedSet;
-use seedbed_protocols::transactions::{Keys, LockMode, Partition, Row, Session, TransactionId};
 use seedbed_report::text::plural;
 use seedbed_sim::NodeId;
+use seedbed_transactions::{Keys, LockMode, Partition, Row, Session, TransactionId};
 use seedbed_view::view::ColumnStyle::{Optional, Text};
 use seedbed_view::view::{ProtocolSection, SectionKind, TableCell, TableRow, TableView, Tone};
 

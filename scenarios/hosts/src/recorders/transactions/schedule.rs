@@ -4,9 +4,9 @@ use bytes::Bytes;
 use seedbed_checkers::checkers::isolation::transaction_name;
 use seedbed_checkers::history::OperationId;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::transactions::{Cause, Commit, Settings};
 use seedbed_report::text::plural;
 use seedbed_sim::NodeId;
+use seedbed_transactions::{Cause, Commit, Settings};
 use seedbed_view::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };

@@ -7,10 +7,10 @@
 mod transaction;
 
 use bytes::Bytes;
+use seedbed_base::inspect::{Held, Inspect, Rest, Role, Status};
+use seedbed_base::kv::{CausalContext, Content, Operation, Reply, Request};
+use seedbed_base::settings::{Setting, settings};
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::inspect::{Held, Inspect, Rest, Role, Status};
-use seedbed_protocols::kv::{CausalContext, Content, Operation, Reply, Request};
-use seedbed_protocols::settings::{Setting, settings};
 use seedbed_sim::{
     Context, Datum, Disk, Halt, Kind, NodeId, Outcome, Payload, Process, Reason, RequestId, Span,
     SyncTicket, stable_hash,

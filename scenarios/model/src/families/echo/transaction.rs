@@ -1,7 +1,7 @@
 //! The syntax of echo's transactions: `get KEY` and `put KEY VALUE`, separated by semicolons.
 
 use bytes::Bytes;
-use seedbed_protocols::kv::Operation;
+use seedbed_base::kv::Operation;
 
 /// Parses a transaction into its reads and writes.
 pub(super) fn parse(text: &str) -> Result<Vec<Operation>, String> {

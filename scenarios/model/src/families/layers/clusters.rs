@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use seedbed_protocols::layers::{Cluster, LowerConfig};
+use seedbed_layers::{Cluster, LowerConfig};
 use seedbed_sim::Span;
 
 use crate::cluster::Hosted;

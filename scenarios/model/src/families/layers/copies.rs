@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use seedbed_protocols::layers::{Members, Part, PartKind};
+use seedbed_layers::{Members, Part, PartKind};
 use seedbed_sim::{NodeId, Span};
 
 use super::{Outline, clusters};

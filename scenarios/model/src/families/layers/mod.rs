@@ -1,4 +1,4 @@
-//! Scenario support for families whose parts run on [replication protocols](seedbed_protocols::layers).
+//! Scenario support for families whose parts run on [replication protocols](seedbed_layers).
 //!
 //! Each part's cluster is configured by a scenario of its own, which is never run (`clusters.rs`).
 //! `nodes.rs` hosts the combined nodes, and `recorder.rs` shows the upper family's recorder a run without
@@ -9,7 +9,7 @@ pub(super) mod copies;
 mod nodes;
 mod recorder;
 
-use seedbed_protocols::layers::Upper;
+use seedbed_layers::Upper;
 use seedbed_sim::NodeId;
 
 pub(super) use self::nodes::LayerNote;

@@ -4,17 +4,15 @@ use std::any::Any;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::inspect::LogStatus;
 use seedbed_checkers::checkers::dataflow::Damage;
 use seedbed_checkers::checkers::story::shorten;
-use seedbed_protocols::inspect::LogStatus;
-use seedbed_protocols::layers::{
-    Config, Layered, Layout, LowerNote, Message, Note, PartKind, Planted, Upper,
-};
-use seedbed_protocols::replication::multi_leader::Note as MultiLeader;
-use seedbed_protocols::replication::single_leader::Note as Replication;
-use seedbed_protocols::services::{self, Activity, Codecs};
+use seedbed_layers::{Config, Layered, Layout, LowerNote, Message, Note, PartKind, Planted, Upper};
+use seedbed_multi_leader::Note as MultiLeader;
+use seedbed_services::{self as services, Activity, Codecs};
 use seedbed_sim::invariant::Observation;
 use seedbed_sim::{Invariant, NodeId, RequestId, SimDisk, Span};
+use seedbed_single_leader::Note as Replication;
 
 use crate::cluster::{Hosted, ListAccesses};
 use crate::families::{chain, leaderless, multi_leader, single_leader};

@@ -1,6 +1,6 @@
 //! Shows the upper family's recorder a run in which each replicated part is one node.
 
-use seedbed_protocols::layers::{Layered, Message, Note, Upper};
+use seedbed_layers::{Layered, Message, Note, Upper};
 use seedbed_sim::{EventId, NodeId};
 use seedbed_view::draw::scene::Annotations;
 use seedbed_view::view::ProtocolSection;

@@ -3,8 +3,8 @@
 
 use std::borrow::Cow;
 
-use seedbed_protocols::replication::leaderless::{EXTENSIONS, Extensions, SETTINGS, Timestamps};
-use seedbed_protocols::settings::Setting;
+use seedbed_base::settings::Setting;
+use seedbed_leaderless::{EXTENSIONS, Extensions, SETTINGS, Timestamps};
 use seedbed_sim::NodeId;
 
 use super::{Settings, fields};

@@ -1,7 +1,7 @@
 //! The forms of the leaderless settings that consist of more than a single value.
 
-use seedbed_protocols::replication::leaderless::rings::members;
-use seedbed_protocols::replication::leaderless::{
+use seedbed_leaderless::rings::members;
+use seedbed_leaderless::{
     Change, EXTENSIONS, Extensions, Maintenance, Replication, Restore, SETTINGS, Speculation,
 };
 use seedbed_sim::{NodeId, Span};

@@ -1,10 +1,8 @@
 //! The settings that have no effect in a leaderless cluster.
 
+use seedbed_base::kv::Level;
 use seedbed_checkers::history::Function;
-use seedbed_protocols::kv::Level;
-use seedbed_protocols::replication::leaderless::{
-    Conflicts, Extensions, Hints, ReadsAsk, Settings,
-};
+use seedbed_leaderless::{Conflicts, Extensions, Hints, ReadsAsk, Settings};
 use seedbed_sim::Span;
 
 use crate::families::unused::{UnusedSettings, performs};

@@ -1,10 +1,8 @@
 //! A multi-leader cluster whose file uses [`Extensions`]. See
 //! [`families::extended`](crate::families::extended).
 
-use seedbed_protocols::replication::multi_leader::{
-    Conflicts, EXTENSIONS, Extensions, SETTINGS, Settings,
-};
-use seedbed_protocols::settings::Setting;
+use seedbed_base::settings::Setting;
+use seedbed_multi_leader::{Conflicts, EXTENSIONS, Extensions, SETTINGS, Settings};
 
 use crate::families::extended::{self, Extension};
 use crate::families::{Protocol, declared};

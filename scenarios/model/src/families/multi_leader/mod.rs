@@ -7,12 +7,12 @@ mod extended;
 mod unused;
 
 use bytes::Bytes;
+use seedbed_base::inspect::{Role, StoredValue};
 use seedbed_checkers::history::SetMerge;
-use seedbed_protocols::crdt::DataType;
-use seedbed_protocols::inspect::{Role, StoredValue};
-use seedbed_protocols::replication::multi_leader::handler::Handler;
-use seedbed_protocols::replication::multi_leader::topology::{Rewiring, Shape, Topology};
-use seedbed_protocols::replication::multi_leader::{
+use seedbed_crdt::crdt::DataType;
+use seedbed_multi_leader::handler::Handler;
+use seedbed_multi_leader::topology::{Rewiring, Shape, Topology};
+use seedbed_multi_leader::{
     Config, Conflicts, Extensions, Home, Message, Note, Planted, SETTINGS, WritesAt,
 };
 use seedbed_sim::{NodeId, SimDisk, Span};
@@ -31,8 +31,8 @@ use crate::file::model::Scenario;
 use crate::file::reader::Value;
 use crate::file::write::text;
 
-pub(super) use seedbed_protocols::replication::multi_leader::Node;
-pub use seedbed_protocols::replication::multi_leader::Settings;
+pub(super) use seedbed_multi_leader::Node;
+pub use seedbed_multi_leader::Settings;
 
 /// The maximum number of links, home leader assignments or link changes.
 const ITEMS_MAX: usize = 1_000;

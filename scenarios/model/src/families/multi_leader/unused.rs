@@ -1,8 +1,8 @@
 //! The multi-leader settings that have no effect in a scenario.
 
 use seedbed_checkers::history::Function;
-use seedbed_protocols::replication::multi_leader::topology::Shape;
-use seedbed_protocols::replication::multi_leader::{Clock, Conflicts, Detection, Settings};
+use seedbed_multi_leader::topology::Shape;
+use seedbed_multi_leader::{Clock, Conflicts, Detection, Settings};
 
 use crate::families::unused::{UnusedSettings, performs};
 use crate::file::model::Scenario;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use seedbed_base::kv::{self, CausalContext};
 use seedbed_programs::intern;
-use seedbed_protocols::kv::{self, CausalContext};
 use seedbed_sim::{Kind, NodeId, Outcome, Reason, RequestId, Span, TimerHandle};
 use serde_json::{Value as Json, json};
 

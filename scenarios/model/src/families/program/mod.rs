@@ -59,8 +59,8 @@ mod topology;
 mod transcript;
 mod workload;
 
+use seedbed_base::inspect::Role;
 use seedbed_checkers::bounds::PROGRAM_MEASURES;
-use seedbed_protocols::inspect::Role;
 use seedbed_sim::{LinkKind, Seed, Span};
 
 use super::checks::Checks;

@@ -5,10 +5,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::inspect::{Inspect, Rest, Role, Status};
+use seedbed_base::kv;
 use seedbed_checkers::history::Value;
 use seedbed_programs::Remark;
-use seedbed_protocols::inspect::{Inspect, Rest, Role, Status};
-use seedbed_protocols::kv;
 use seedbed_sim::{
     Context, Datum, DiskConfig, Halt, Kind, NodeId, NodeSpec, Outcome, Process, Reason, RequestId,
     Span, SyncTicket,

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use seedbed_base::settings::{Form, Setting, settings};
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_programs::{Adapter, Record, Records};
-use seedbed_protocols::settings::{Form, Setting, settings};
 use seedbed_sim::Span;
 
 use super::servers::{CommandStep, Process};

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use seedbed_base::inspect::StoredValue;
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::dataflow::{
     self, DECODING_ERROR, LOST_EFFECT, LOST_FIELD, LOST_MESSAGE, LOST_RECORD, LOST_UPDATE,
     RECOVERY, REPEATED_EFFECT, STALE_CACHE, STUCK_CONSUMER,
 };
 use seedbed_checkers::checkers::{Judgement, Question, Setting, Terms, Verdict};
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_protocols::services::{DamageKind, Encoded, Endpoint, Note, Place, Settings};
+use seedbed_services::{DamageKind, Encoded, Endpoint, Note, Place, Settings};
 use seedbed_sim::{ClockConfig, Instant, Span};
 
 use super::audit::{self, Audit, CONVERGENCE};

@@ -6,7 +6,7 @@ use seedbed_checkers::checkers::dataflow::{
     STUCK_CONSUMER, UNFINISHED_WORK,
 };
 use seedbed_ordered::SortSlice;
-use seedbed_protocols::services::{Policy, Settings};
+use seedbed_services::{Policy, Settings};
 use seedbed_sim::{Instant, Span};
 
 use super::audit::CONVERGENCE;

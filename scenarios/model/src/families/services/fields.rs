@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_protocols::services::{
+use seedbed_services::{
     Autoscale, Balance, Broker, Consumer, Intended, Job, JobKind, Policy, Rollout, Schema, Service,
     Settings, Slo, Store, Version,
 };

@@ -1,8 +1,8 @@
 //! The notes that belong in a report's narrative. The session keeps the first few of each kind, and
 //! counts the rest.
 
-use seedbed_protocols::services::{DamageKind, JobKind, Note, Redelivery};
 use seedbed_report::text::plural;
+use seedbed_services::{DamageKind, JobKind, Note, Redelivery};
 use seedbed_sim::NodeId;
 
 use crate::families::words;

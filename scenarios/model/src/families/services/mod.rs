@@ -43,12 +43,12 @@ mod write;
 
 pub use upgrade::upgrade_scenario;
 
+use seedbed_base::inspect::Role;
 use seedbed_checkers::bounds::DATAFLOW_MEASURES;
-use seedbed_protocols::inspect::Role;
-use seedbed_protocols::layers::Part;
-use seedbed_protocols::services::{Message, Note, Statement, Target};
-use seedbed_protocols::storage::EngineKind;
+use seedbed_layers::Part;
+use seedbed_services::{Message, Note, Statement, Target};
 use seedbed_sim::{NodeId, Span};
+use seedbed_storage::EngineKind;
 use seedbed_view::view::MainPicture;
 
 use super::checks::Checks;
@@ -68,8 +68,8 @@ use crate::file::write::text;
 
 pub use fields::policy as policy_fields;
 pub use nodes::client_version;
-pub(super) use seedbed_protocols::services::Node;
-pub use seedbed_protocols::services::Settings;
+pub(super) use seedbed_services::Node;
+pub use seedbed_services::Settings;
 
 /// Returns the default settings.
 pub(super) fn standard() -> Settings {

@@ -1,7 +1,7 @@
 //! Configures the nodes of a system, and decides which of them a timed change affects.
 
 use seedbed_checkers::checkers::dataflow::Damage;
-use seedbed_protocols::services::{
+use seedbed_services::{
     Broker, Codecs, Config, Node, Note, Place, Planted, Service, Settings, Store, System, Target,
     Version,
 };

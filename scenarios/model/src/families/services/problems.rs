@@ -2,7 +2,7 @@
 
 use seedbed_encoding::text::notation;
 use seedbed_encoding::{Error, Place, Value};
-use seedbed_protocols::services::{Schema, Settings, Statement, StepError, Version};
+use seedbed_services::{Schema, Settings, Statement, StepError, Version};
 
 use super::nodes::client_version;
 use crate::file::diagnostic::Problem;

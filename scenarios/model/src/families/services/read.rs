@@ -3,7 +3,7 @@
 //! Parts refer to each other by name, so all of them are read before any step or subscription.
 
 use seedbed_ordered::SortedSet;
-use seedbed_protocols::services::{
+use seedbed_services::{
     Broker, Consumer, Handler, JobKind, Schema, Service, Settings, Step, StepError, Store,
 };
 

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use seedbed_encoding::schema::{Files, Language, SourceFile, Sources};
 use seedbed_encoding::{Error, Format};
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::services::{Compatibility, Definition, Schema};
+use seedbed_services::{Compatibility, Definition, Schema};
 use toml_edit::{DocumentMut, InlineTable, value};
 
 use super::problems;

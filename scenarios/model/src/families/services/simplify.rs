@@ -1,6 +1,6 @@
 //! The simplifications that shrinking tries.
 
-use seedbed_protocols::services::{Place, Policy, Settings};
+use seedbed_services::{Place, Policy, Settings};
 use seedbed_sim::NodeId;
 
 /// The number of entries of each list that are tried one at a time.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use seedbed_checkers::checkers::Disturbance;
-use seedbed_protocols::services::Settings;
+use seedbed_services::Settings;
 use seedbed_sim::{Instant, Span};
 
 use crate::families::Protocol;

@@ -2,7 +2,7 @@
 
 use seedbed_encoding::Format;
 use seedbed_ordered::SortedSet;
-use seedbed_protocols::services::{Consumer, Policy, Service, Settings, Target};
+use seedbed_services::{Consumer, Policy, Service, Settings, Target};
 
 use crate::families::unused::UnusedSettings;
 use crate::file::model::Scenario;

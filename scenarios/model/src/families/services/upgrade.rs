@@ -13,7 +13,7 @@ use seedbed_encoding::evolve::{
 };
 use seedbed_encoding::schema::{Files, SourceFile, Sources};
 use seedbed_encoding::{Error, Format};
-use seedbed_protocols::services::{Definition, Schema};
+use seedbed_services::{Definition, Schema};
 
 use super::schemas;
 use crate::file::TEXT_BYTES_MAX;

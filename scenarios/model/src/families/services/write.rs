@@ -2,7 +2,7 @@
 
 use seedbed_encoding::Value;
 use seedbed_encoding::text::notation;
-use seedbed_protocols::services::{Broker, Consumer, Service, Settings, Step, Store};
+use seedbed_services::{Broker, Consumer, Service, Settings, Step, Store};
 use toml_edit::Key;
 
 use super::{fields, nodes, schemas};

@@ -2,10 +2,8 @@
 //! `"majority"`, or a table such as `{ wait = "any", count = 1, of = ["f1", "f2"], level =
 //! "durable" }`.
 
-use seedbed_protocols::replication::single_leader::{
-    Acknowledgement, CommitPoint, Level, Upstream, Wait,
-};
 use seedbed_sim::NodeId;
+use seedbed_single_leader::{Acknowledgement, CommitPoint, Level, Upstream, Wait};
 
 use super::upstream::refuse_to_wait;
 use crate::file::REPLICAS_MAX;

@@ -3,11 +3,11 @@
 
 use std::borrow::Cow;
 
-use seedbed_protocols::replication::single_leader::{
+use seedbed_base::settings::Setting;
+use seedbed_sim::{NodeId, Span};
+use seedbed_single_leader::{
     EXTENSIONS, Extensions, Keep, Reads, SETTINGS, Settings, VoterChange, Wait,
 };
-use seedbed_protocols::settings::Setting;
-use seedbed_sim::{NodeId, Span};
 
 use crate::families::extended::{self, Extension};
 use crate::families::{Protocol, declared};

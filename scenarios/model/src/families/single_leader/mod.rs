@@ -9,9 +9,9 @@ mod retention;
 mod unused;
 mod upstream;
 
-use seedbed_protocols::replication::single_leader::extended::{MESSAGE_KINDS, NOTE_KINDS};
-use seedbed_protocols::replication::single_leader::{Election, Extensions, Reads, SETTINGS, Wait};
 use seedbed_sim::{NodeId, Span};
+use seedbed_single_leader::extended::{MESSAGE_KINDS, NOTE_KINDS};
+use seedbed_single_leader::{Election, Extensions, Reads, SETTINGS, Wait};
 use seedbed_view::view::MainPicture;
 
 use self::extended::Extended;
@@ -31,8 +31,8 @@ use crate::file::near::quoted;
 use crate::file::reader::Table;
 
 pub(super) use extended::{check_requirements, parts};
-pub use seedbed_protocols::replication::single_leader::Settings;
-pub(super) use seedbed_protocols::replication::single_leader::extended::Node;
+pub use seedbed_single_leader::Settings;
+pub(super) use seedbed_single_leader::extended::Node;
 
 /// Returns the default settings, which apply if a file specifies none.
 pub(super) fn standard() -> Settings {

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_protocols::inspect::LogStatus;
-use seedbed_protocols::replication::log::ReplicatedLog;
-use seedbed_protocols::replication::single_leader::extended::{self, Either};
-use seedbed_protocols::replication::single_leader::{
+use seedbed_base::inspect::LogStatus;
+use seedbed_base::replication::log::ReplicatedLog;
+use seedbed_sim::{Invariant, LinkKind, MessageFate, NodeId, SimDisk, stable_hash};
+use seedbed_single_leader::extended::{self, Either};
+use seedbed_single_leader::{
     Acknowledgement, Arbitration, Config, Group, Level, Node, Note, Outside, Planted, Settings,
     Wait, parking,
 };
-use seedbed_sim::{Invariant, LinkKind, MessageFate, NodeId, SimDisk, stable_hash};
 
 use super::Keep;
 use super::parts;

@@ -2,11 +2,9 @@
 //! less than it seems to.
 
 use seedbed_checkers::history::Function;
-use seedbed_protocols::replication::single_leader::{
-    Extensions, Guard, Keep, Level, Reads, Routing, Settings, Wait,
-};
-use seedbed_protocols::storage::EngineKind;
 use seedbed_sim::{Fault, NodeId, Span};
+use seedbed_single_leader::{Extensions, Guard, Keep, Level, Reads, Routing, Settings, Wait};
+use seedbed_storage::EngineKind;
 
 use crate::families::checks::Promise;
 use crate::file::model::{Load, Replica, Scenario};

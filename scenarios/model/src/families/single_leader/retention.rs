@@ -1,7 +1,7 @@
 //! The log retention setting, as in `{ keep = "slots", at_most_bytes = 65536,
 //! segment_bytes = 16384 }`.
 
-use seedbed_protocols::replication::single_leader::{Keep, Retention};
+use seedbed_single_leader::{Keep, Retention};
 
 use crate::file::engine::ENTRIES_MAX;
 use crate::file::fields::{Form, Meanings, Pass, fields, form, meanings};

@@ -1,7 +1,7 @@
 //! Finds the single-leader settings that have no effect in a scenario.
 
-use seedbed_protocols::replication::single_leader::{Keep, Settings};
 use seedbed_sim::Span;
+use seedbed_single_leader::{Keep, Settings};
 
 use crate::families::ServiceKind;
 use crate::families::unused::UnusedSettings;

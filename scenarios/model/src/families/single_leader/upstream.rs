@@ -1,8 +1,8 @@
 //! Reads the settings of followers that follow another follower, as in `upstream = "follower-1"` or
 //! `{ node = "follower-1", leave_after = "500ms" }`.
 
-use seedbed_protocols::replication::single_leader::Upstream;
 use seedbed_sim::NodeId;
+use seedbed_single_leader::Upstream;
 
 use crate::file::fields::Scope;
 use crate::file::near::quoted;

@@ -7,8 +7,8 @@ use seedbed_checkers::checkers::isolation::{
     Dependency, DependencyKind, IsolationAnomaly, transaction_name,
 };
 use seedbed_checkers::history::History;
-use seedbed_protocols::transactions::{Isolation, Note, Program, Timestamps};
 use seedbed_sim::NodeId;
+use seedbed_transactions::{Isolation, Note, Program, Timestamps};
 
 use super::Settings;
 use crate::families::checks::Mechanism;

@@ -21,13 +21,13 @@ mod mechanisms;
 mod nodes;
 mod settings;
 
+use seedbed_base::inspect::Role;
 use seedbed_checkers::bounds::TRANSACTION_MEASURES;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
-use seedbed_protocols::inspect::Role;
-use seedbed_protocols::layers::Part;
-use seedbed_protocols::transactions::{Commit, Message, Note, Program, SETTINGS, Timestamps};
+use seedbed_layers::Part;
 use seedbed_search::Hazard;
 use seedbed_sim::{NodeId, Span};
+use seedbed_transactions::{Commit, Message, Note, Program, SETTINGS, Timestamps};
 use seedbed_view::view::{ClusterShape, IncidentKind, MainPicture};
 
 use super::checks::{Checks, Sentence};
@@ -40,8 +40,8 @@ use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::Scenario;
 
-pub(super) use seedbed_protocols::transactions::Node;
-pub use seedbed_protocols::transactions::Settings;
+pub(super) use seedbed_transactions::Node;
+pub use seedbed_transactions::Settings;
 
 /// The number of initial keys that shrinking tries to remove one at a time.
 const SHRUNK_KEYS_MAX: usize = 32;

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_base::kv;
 use seedbed_checkers::checkers::isolation::{Access, tagged};
 use seedbed_checkers::history::Value;
-use seedbed_protocols::kv;
-use seedbed_protocols::transactions::{
-    self, Cause, Config, Keys, Node, Note, Planted, Row, TransactionId,
-};
 use seedbed_report::text::plural;
 use seedbed_sim::{Invariant, NodeId, Reason, RequestId, Span};
 use seedbed_text::words::list;
+use seedbed_transactions::{
+    self as transactions, Cause, Config, Keys, Node, Note, Planted, Row, TransactionId,
+};
 
 use crate::cluster::{Hosted, ListAccesses};
 use crate::families::Protocol;

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use seedbed_ordered::SortSlice;
-use seedbed_protocols::transactions::{Commit, SETTINGS, Settings, Timestamps};
 use seedbed_report::text::plural;
+use seedbed_transactions::{Commit, SETTINGS, Settings, Timestamps};
 
 use crate::families::declared;
 use crate::families::layers::copies;

@@ -1,6 +1,6 @@
 //! Tests the parsing of chains and their masters.
 
-use seedbed_protocols::replication::chain::Reads;
+use seedbed_chain::Reads;
 use seedbed_sim::Span;
 
 use super::{read, told};

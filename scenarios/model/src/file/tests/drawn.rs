@@ -2,8 +2,8 @@
 
 use seedbed_checkers::bounds::{self, Bound, Measured, Subject};
 use seedbed_checkers::history::Function;
-use seedbed_protocols::storage::{self, EngineOptions, EngineSetup, Maintenance, SettingForm};
 use seedbed_sim::{ClockConfig, DiskConfig, DiskTimes, Distribution, NodeId, Power, Span};
+use seedbed_storage::{self as storage, EngineOptions, EngineSetup, Maintenance, SettingForm};
 use seedbed_store::workload::Popularity;
 
 use super::writing::Draw;

@@ -1,7 +1,7 @@
 //! Tests the parsing of engines and their settings.
 
-use seedbed_protocols::storage::lsm::policy::Policy;
-use seedbed_protocols::storage::{Durability, EngineKind};
+use seedbed_storage::lsm::policy::Policy;
+use seedbed_storage::{Durability, EngineKind};
 
 use super::{read, small_with, told};
 use crate::file::write;

@@ -3,12 +3,12 @@
 use proptest::prelude::*;
 use seedbed_checkers::checkers::{self, Level, Model, Term, Terms};
 use seedbed_checkers::history::Function;
-use seedbed_protocols::replication::single_leader;
 use seedbed_sim::{
     Barrier, ClockConfig, Direction, Distribution, Fault, Impairments, InFlight, Instant, Kind,
     LinkKind, LinkRule, LinkSpec, LinkTarget, MessageFate, MessageName, NetworkSpec, NodeId,
     PartitionShape, Rate, ScheduledMessage, Seed, Span, Stream,
 };
+use seedbed_single_leader as single_leader;
 use seedbed_test_size as size;
 
 use super::{SMALL, read};

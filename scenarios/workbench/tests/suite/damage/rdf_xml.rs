@@ -1,7 +1,7 @@
 //! What must hold for any file that is loaded as RDF/XML. The fuzzer shares this module.
 
+use seedbed_query::{Database, Options};
 use seedbed_workbench::load::{LoadError, load_rdf_xml};
-use seedbed_workbench::query::{Database, Options};
 use seedbed_workbench::{DISK_BYTES_DEFAULT, simulated_disk};
 
 /// A valid file with each form of property.

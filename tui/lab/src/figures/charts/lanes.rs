@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use seedbed_scenarios::view::chronicle::{Callout, Lane, Period};
-use seedbed_scenarios::view::marks::{Mark, Sign};
-use seedbed_scenarios::view::{SeriesUnit, SeriesView};
 use seedbed_sim::Instant;
+use seedbed_view::view::chronicle::{Callout, Lane, Period};
+use seedbed_view::view::marks::{Mark, Sign};
+use seedbed_view::view::{SeriesUnit, SeriesView};
 
 use super::Axis;
 use crate::figures::canvas::{Canvas, point, width};

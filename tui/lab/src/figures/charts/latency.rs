@@ -3,10 +3,10 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::chronicle::Lane;
-use seedbed_scenarios::view::marks::Sign;
-use seedbed_scenarios::view::{Distribution, DistributionView, SeriesUnit, Tone, ticks};
 use seedbed_sim::{Instant, Span};
+use seedbed_view::view::chronicle::Lane;
+use seedbed_view::view::marks::Sign;
+use seedbed_view::view::{Distribution, DistributionView, SeriesUnit, Tone, ticks};
 
 use super::plot::{self, Chart, Layer};
 use super::{GUTTER_MIN, PLOT_LINES_MIN};

@@ -16,9 +16,9 @@ mod plot;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::view::chronicle::{Callout, Lane};
-use seedbed_scenarios::view::{Plot, Series, SeriesUnit, SeriesView, Tone, ticks};
 use seedbed_sim::{Instant, Span};
+use seedbed_view::view::chronicle::{Callout, Lane};
+use seedbed_view::view::{Plot, Series, SeriesUnit, SeriesView, Tone, ticks};
 
 use self::plot::{Chart, Layer};
 use super::canvas::{Canvas, point, width};

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use seedbed_scenarios::view::{SeriesUnit, Tone, bars, ticks};
 use seedbed_sim::Span;
 use seedbed_text::words::grouped;
+use seedbed_view::view::{SeriesUnit, Tone, bars, ticks};
 
 use crate::figures::canvas::{Canvas, point, width};
 use crate::theme::{Ink, Tint};

@@ -5,8 +5,8 @@
 //! topology. Each level of detail is tried in every orientation, and the first that leaves room for
 //! links is used. If none does, the nodes form a grid.
 
-use seedbed_scenarios::view::{ClusterShape, ClusterView, NodeView, PoolView, View};
 use seedbed_sim::NodeId;
+use seedbed_view::view::{ClusterShape, ClusterView, NodeView, PoolView, View};
 
 use super::enlarge::enlarge;
 use crate::figures::canvas::{Dot, Point, width};

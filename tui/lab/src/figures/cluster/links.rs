@@ -1,7 +1,7 @@
 //! Links between cards, their labels, and the messages that travel along them.
 
-use seedbed_scenarios::view::{ClusterView, Flow, LinkView, MessageKind, MessageView, View};
 use seedbed_sim::{Instant, NodeId, Span};
+use seedbed_view::view::{ClusterView, Flow, LinkView, MessageKind, MessageView, View};
 
 use super::layout::Layout;
 use crate::figures::Hit;

@@ -12,8 +12,8 @@ mod links;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::{ClusterView, Flow, MemberView, NodeState, NodeView, View};
 use seedbed_sim::{NodeId, Span};
+use seedbed_view::view::{ClusterView, Flow, MemberView, NodeState, NodeView, View};
 
 use self::layout::{Card, Detail, Layout, Region};
 use super::Hit;

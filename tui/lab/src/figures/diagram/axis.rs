@@ -1,7 +1,7 @@
 //! The time axis and the line that marks the present.
 
-use seedbed_scenarios::view::{TimeAxis, ticks};
 use seedbed_sim::{Instant, Span};
+use seedbed_view::view::{TimeAxis, ticks};
 
 use super::Plot;
 use crate::figures::Hit;

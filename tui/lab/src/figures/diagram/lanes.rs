@@ -1,7 +1,7 @@
 //! Draws the names, roles, bands and operations on and beside the lanes.
 
-use seedbed_scenarios::view::{BandKind, BandView, Emphasis, OperationBarView};
 use seedbed_sim::NodeId;
+use seedbed_view::view::{BandKind, BandView, Emphasis, OperationBarView};
 
 use super::Plot;
 use crate::figures::Hit;

@@ -1,8 +1,8 @@
 //! Draws messages as labelled, slanted lines between lanes.
 
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::view::{ArrowView, Delivery, Emphasis, MessageKind};
 use seedbed_sim::EventId;
+use seedbed_view::view::{ArrowView, Delivery, Emphasis, MessageKind};
 
 use super::Plot;
 use crate::figures::Hit;

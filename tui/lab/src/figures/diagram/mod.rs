@@ -13,10 +13,10 @@ use std::sync::Arc;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::view::{
+use seedbed_sim::{EventId, Instant, NodeId};
+use seedbed_view::view::{
     DiagramView, IncidentView, NodeView, OperationBarView, OperationState, TimeAxis, View,
 };
-use seedbed_sim::{EventId, Instant, NodeId};
 
 use super::Hit;
 use super::canvas::{Canvas, Dot, point, width};

@@ -8,8 +8,8 @@
 //! ```
 
 use seedbed_ordered::SortedSet;
-use seedbed_scenarios::view::drawings::logs::{Log, LogBox, LogsDrawing};
-use seedbed_scenarios::view::marks::Sign;
+use seedbed_view::view::drawings::logs::{Log, LogBox, LogsDrawing};
+use seedbed_view::view::marks::Sign;
 
 use super::tiles::{Label, Tile, labels};
 use crate::figures::canvas::{Canvas, point, width};

@@ -8,7 +8,7 @@ mod versions;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::drawings::Drawing;
+use seedbed_view::view::drawings::Drawing;
 
 use super::canvas::Canvas;
 use crate::theme::Theme;

@@ -1,8 +1,8 @@
 //! Draws the nodes of a partitioned cluster side by side, with the latest requests above them and
 //! their load and moves below.
 
-use seedbed_scenarios::view::drawings::partitions::{Block, NodeBox, PartitionsDrawing};
-use seedbed_scenarios::view::marks::{Mark, Sign};
+use seedbed_view::view::drawings::partitions::{Block, NodeBox, PartitionsDrawing};
+use seedbed_view::view::marks::{Mark, Sign};
 
 use crate::figures::canvas::{Canvas, Point, point, width};
 use crate::text::fit;

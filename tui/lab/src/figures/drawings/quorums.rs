@@ -2,7 +2,7 @@
 //!
 //! A bracket has a leg for each replica in its quorum, and is dotted where it passes another.
 
-use seedbed_scenarios::view::drawings::quorums::{Quorum, QuorumsDrawing, Replica};
+use seedbed_view::view::drawings::quorums::{Quorum, QuorumsDrawing, Replica};
 
 use super::tiles::{Tile, labels, mark_labels};
 use crate::figures::canvas::{Canvas, point, width};

@@ -1,6 +1,6 @@
 //! Coloured tiles with centred words, from which quorums, logs and versions are drawn.
 
-use seedbed_scenarios::view::marks::Mark;
+use seedbed_view::view::marks::Mark;
 
 use crate::figures::canvas::{Canvas, Point, point, width};
 use crate::text;

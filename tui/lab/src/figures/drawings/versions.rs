@@ -1,7 +1,7 @@
 //! Draws the writes of a key with a row for each user, as in figure 5-14 of DDIA. An arrow leads
 //! from each version to the writes whose users had seen it.
 
-use seedbed_scenarios::view::drawings::versions::{Version, VersionsDrawing};
+use seedbed_view::view::drawings::versions::{Version, VersionsDrawing};
 
 use super::tiles::{Tile, labels, mark_labels};
 use crate::figures::canvas::{Canvas, Point, point, width};

@@ -17,7 +17,7 @@ use std::ops::Range;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
+use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
 
 use super::canvas::{Canvas, point};
 use crate::text;

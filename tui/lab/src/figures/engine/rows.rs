@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use seedbed_scenarios::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
-use seedbed_scenarios::view::marks::Sign;
+use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
+use seedbed_view::view::marks::Sign;
 
 use super::{Focus, cell_text, rule, window};
 use crate::figures::canvas::{Canvas, point, width};

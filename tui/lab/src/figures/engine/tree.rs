@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use seedbed_scenarios::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
+use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
 
 use super::rows::{draw_part, part_height};
 use super::{Focus, cell_text, rule, window};

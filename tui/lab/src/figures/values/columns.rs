@@ -5,8 +5,8 @@
 //! is therefore always true, while a quick chain across lanes becomes one vertical line.
 
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::view::values::{Landing, PeriodKind, ValuesView, When};
 use seedbed_sim::Span;
+use seedbed_view::view::values::{Landing, PeriodKind, ValuesView, When};
 
 /// The longest delay that the picture treats as none.
 const QUICK: Span = Span::from_millis(8);

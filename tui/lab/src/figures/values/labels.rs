@@ -1,9 +1,7 @@
 //! The texts of a story, each with the row and the column that it belongs to.
 
-use seedbed_scenarios::view::marks::{Mark, Sign};
-use seedbed_scenarios::view::values::{
-    Datum, Landing, Line, Period, PeriodKind, Request, ValuesView,
-};
+use seedbed_view::view::marks::{Mark, Sign};
+use seedbed_view::view::values::{Datum, Landing, Line, Period, PeriodKind, Request, ValuesView};
 
 use seedbed_sim::Span;
 

@@ -21,7 +21,7 @@ mod spacing;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::values::{ValuesView, When};
+use seedbed_view::view::values::{ValuesView, When};
 
 use self::columns::Columns;
 use self::labels::Detail;

@@ -10,8 +10,8 @@
 //! ```
 
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::view::marks::Sign;
-use seedbed_scenarios::view::values::{Landing, Line, PeriodKind, ValuesView};
+use seedbed_view::view::marks::Sign;
+use seedbed_view::view::values::{Landing, Line, PeriodKind, ValuesView};
 
 use super::columns::{BEYOND, Columns, Extent};
 use super::labels::{is_on_band, needs_label};

@@ -6,8 +6,8 @@
 //! overlap. A last pass goes from right to left, and slides each label back towards its column.
 
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::view::values::ValuesView;
 use seedbed_sim::Span;
+use seedbed_view::view::values::ValuesView;
 
 use super::columns::Columns;
 use super::labels::{self, Anchor, Detail, Label, Owner};

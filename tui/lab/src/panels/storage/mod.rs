@@ -12,10 +12,10 @@
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::view::{
+use seedbed_sim::NodeId;
+use seedbed_view::view::{
     EventView, FactView, InsideView, NodeState, NodeView, Ratio, ShapeView, StorageView,
 };
-use seedbed_sim::NodeId;
 
 use super::boxes::{self, Label};
 use super::{Panel, PanelId};

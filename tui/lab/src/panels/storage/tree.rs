@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use seedbed_scenarios::view::{PageView, TreeLevelView, TreeView};
+use seedbed_view::view::{PageView, TreeLevelView, TreeView};
 
 use super::{LABEL, labelled};
 use crate::canvas::Canvas;

@@ -1,6 +1,6 @@
 //! The commands that the query screen handles itself, such as `sample`.
 
-use seedbed_workbench::near::alternatives;
+use seedbed_text::near::alternatives;
 use seedbed_workbench::sample::{self, Sample};
 
 #[derive(Clone, Copy, Debug)]

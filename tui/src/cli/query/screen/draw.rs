@@ -6,7 +6,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 use ratatui::text::{Line, Span};
-use seedbed_workbench::query::Language;
+use seedbed_query::Language;
 use seedbed_workbench::render::{bytes, counted, grouped};
 use unicode_segmentation::UnicodeSegmentation;
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use seedbed_scenarios::visible;
+use seedbed_text::visible;
 use unicode_segmentation::UnicodeSegmentation;
 
 use seedbed_lab::text;

@@ -13,8 +13,8 @@
 use std::collections::VecDeque;
 
 use seedbed_ordered::SortedMap;
-use seedbed_scenarios::visible;
-use seedbed_workbench::query::{GraphElement, Language, Rows, Value};
+use seedbed_query::{GraphElement, Language, Rows, Value};
+use seedbed_text::visible;
 
 use seedbed_lab::text;
 use seedbed_lab::theme::Tint;

@@ -29,10 +29,10 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use clap::Args;
-use seedbed_scenarios::draw::Theme as PageTheme;
+use seedbed_query::{Database, Language, sql};
 use seedbed_sim::Seed;
+use seedbed_tools::draw::Theme as PageTheme;
 use seedbed_workbench::Script;
-use seedbed_workbench::query::{Database, Language, sql};
 
 use self::input::Input;
 use self::model::{Model, Schema, Status};

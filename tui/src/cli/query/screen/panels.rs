@@ -2,9 +2,9 @@
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use seedbed_scenarios::visible;
-use seedbed_workbench::query::catalog::{Index, IndexKind, Table};
-use seedbed_workbench::query::{Footprint, RegionKind, Report, Step};
+use seedbed_query::catalog::{Index, IndexKind, Table};
+use seedbed_query::{Footprint, RegionKind, Report, Step};
+use seedbed_text::visible;
 use seedbed_workbench::render::{self, bytes, counted, grouped};
 
 use super::command::{COMMANDS, sample_menu};

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use crossterm::event::{self, EnableBracketedPaste};
 use crossterm::execute;
-use seedbed_workbench::query::Database;
+use seedbed_query::Database;
 
 use super::draw;
 use super::input::Input;

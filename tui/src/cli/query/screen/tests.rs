@@ -1,10 +1,10 @@
 //! Tests of the screen, with keys and a real database but without a terminal.
 
 use proptest::prelude::*;
-use seedbed_scenarios::visible;
+use seedbed_query::{self as query, Layout};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
-use seedbed_workbench::query::{self, Layout};
+use seedbed_text::visible;
 use seedbed_workbench::{DISK_BYTES_DEFAULT, sample, simulated_disk};
 
 use super::editor::Motion;

@@ -1,6 +1,6 @@
 //! Changes the model in response to input.
 
-use seedbed_workbench::query::Language;
+use seedbed_query::Language;
 
 use super::command::Command;
 use super::editor::Motion;

@@ -4,7 +4,7 @@ use seedbed_checkers::checkers::dataflow::operation_of;
 use seedbed_encoding::Value;
 use seedbed_model::families::words;
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::services::{Encoded, Schema};
+use seedbed_services::{Encoded, Schema};
 use seedbed_sim::{NodeId, RequestId};
 use seedbed_view::view::values::{Change, Datum, Palette, When};
 

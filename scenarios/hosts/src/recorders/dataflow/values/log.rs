@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 use imbl::{OrdMap, Vector};
+use seedbed_base::inspect::{Role, StoredValue};
 use seedbed_encoding::Value;
 use seedbed_encoding::text::notation;
 use seedbed_model::cluster::recorder::{Observed, Step};
-use seedbed_protocols::inspect::{Role, StoredValue};
-use seedbed_protocols::services::{Activity, Message, Node, Note, Place, Target, Version};
+use seedbed_services::{Activity, Message, Node, Note, Place, Target, Version};
 use seedbed_sim::{EventId, NodeId, NodeState, RequestId};
 use seedbed_view::view::values::{PeriodKind, When};
 

@@ -2,8 +2,8 @@
 
 use seedbed_checkers::checkers::dataflow::request_of;
 use seedbed_encoding::Format;
-use seedbed_protocols::services::{Damage, DamageKind, Failure, JobKind, Note, Redelivery, Target};
 use seedbed_report::text::plural;
+use seedbed_services::{Damage, DamageKind, Failure, JobKind, Note, Redelivery, Target};
 use seedbed_sim::NodeId;
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::values::{

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use seedbed_encoding::Value;
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::services::{Activity, Fact, Operation, Store, Target};
 use seedbed_report::text::plural;
+use seedbed_services::{Activity, Fact, Operation, Store, Target};
 use seedbed_sim::{EventId, NodeId, RequestId, Span};
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{Datum, Landing, When};

@@ -2,7 +2,7 @@
 
 use seedbed_checkers::checkers::dataflow::operation_of;
 use seedbed_model::families::client_version;
-use seedbed_protocols::services::{Message, Note, Operation, Place, Settings, Target};
+use seedbed_services::{Message, Note, Operation, Place, Settings, Target};
 use seedbed_sim::{NodeId, RequestId};
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{

@@ -13,7 +13,7 @@
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::dataflow::STALE_CACHE;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::services::{Settings, Target};
+use seedbed_services::{Settings, Target};
 use seedbed_sim::{Instant, NodeId, RequestId};
 
 use super::keys::KeyHistory;

@@ -10,7 +10,7 @@ use seedbed_checkers::checkers::story::shorten;
 use seedbed_encoding::Value;
 use seedbed_encoding::text::notation;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::services::{Activity, Place, Store, Target};
+use seedbed_services::{Activity, Place, Store, Target};
 use seedbed_sim::{Instant, NodeId, RequestId};
 
 use super::keys::KeyHistory;

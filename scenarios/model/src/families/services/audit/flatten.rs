@@ -13,7 +13,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use seedbed_checkers::history::Value;
 use seedbed_ordered::{SortSlice, SortedMap};
-use seedbed_protocols::services::{Activity, Encoded, Fact, Note, Place, Settings};
+use seedbed_services::{Activity, Encoded, Fact, Note, Place, Settings};
 use seedbed_sim::{Instant, NodeId, RequestId};
 
 use crate::cluster::{Journal, JournalEntry};

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use seedbed_checkers::checkers::story::shorten;
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::services::{Activity, Encoded, Step, Target};
+use seedbed_services::{Activity, Encoded, Step, Target};
 use seedbed_sim::{Instant, NodeId, RequestId, stable_hash};
 
 use super::{Facts, Reported, Restart};

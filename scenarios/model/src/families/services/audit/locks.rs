@@ -6,7 +6,7 @@
 use seedbed_checkers::checkers::dataflow::EXCLUSIVE_LOCKS;
 use seedbed_checkers::checkers::story::shorten;
 use seedbed_ordered::{SortSlice, SortedMap};
-use seedbed_protocols::services::{Activity, Operation, Place};
+use seedbed_services::{Activity, Operation, Place};
 use seedbed_sim::{NodeId, RequestId};
 
 use super::messages::unfinished_requests;

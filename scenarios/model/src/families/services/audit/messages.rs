@@ -8,7 +8,7 @@
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::dataflow::{Finding, LOST_EFFECT, LOST_MESSAGE};
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::services::{Activity, Endpoint, Note, Operation, Place, Receiver};
+use seedbed_services::{Activity, Endpoint, Note, Operation, Place, Receiver};
 use seedbed_sim::{Instant, NodeId, RequestId, Span};
 
 use super::keys::KeyHistory;

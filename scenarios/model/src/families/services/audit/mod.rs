@@ -46,7 +46,7 @@ use seedbed_checkers::checkers::{Judgement, Question};
 use seedbed_checkers::history::{History, Operation, Value};
 use seedbed_checkers::measures::{Loss, grouped, plural};
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
-use seedbed_protocols::services::{Activity, Encoded, Fact, Note, Place, Receiver, Settings};
+use seedbed_services::{Activity, Encoded, Fact, Note, Place, Receiver, Settings};
 use seedbed_sim::{Instant, NodeId, RequestId, Span};
 
 use crate::cluster::JournalEntry;
@@ -403,7 +403,7 @@ impl<'a> Facts<'a> {
     }
 
     fn add(&mut self, it: Reported<'a>) {
-        use seedbed_protocols::services::Operation::{Add, Delete, Read, Write};
+        use seedbed_services::Operation::{Add, Delete, Read, Write};
         if let Some(last) = self.last_facts.get_mut(it.fact.request.0 as usize) {
             *last = it.index;
         }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use seedbed_checkers::checkers::dataflow::REPEATED_EFFECT;
 use seedbed_checkers::checkers::story::shorten;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::services::{Activity, Note, Operation};
+use seedbed_services::{Activity, Note, Operation};
 use seedbed_sim::{NodeId, RequestId};
 
 use super::keys::KeyHistory;

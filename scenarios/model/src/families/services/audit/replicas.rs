@@ -3,7 +3,7 @@
 use seedbed_checkers::checkers::dataflow::{REUSED_OFFSET, STALE_READ};
 use seedbed_checkers::checkers::story::shorten;
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::services::{Activity, Note};
+use seedbed_services::{Activity, Note};
 
 use super::flatten::Flat;
 use super::{CheckResult, Clue, Facts};

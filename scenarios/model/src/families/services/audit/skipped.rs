@@ -11,7 +11,7 @@ use std::cell::LazyCell;
 
 use seedbed_checkers::checkers::dataflow::{LOST_EFFECT, LOST_MESSAGE, LOST_RECORD};
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::services::{Activity, Endpoint, Operation, Receiver, Target};
+use seedbed_services::{Activity, Endpoint, Operation, Receiver, Target};
 use seedbed_sim::RequestId;
 
 use super::copies::Copies;

@@ -8,7 +8,7 @@
 use seedbed_checkers::checkers::dataflow::{Finding, UNFINISHED_WORK, request_of};
 use seedbed_checkers::history;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_protocols::services::{Activity, Endpoint, Operation, Receiver, Statement, Target};
+use seedbed_services::{Activity, Endpoint, Operation, Receiver, Statement, Target};
 use seedbed_sim::{Instant, RequestId};
 use seedbed_text::words::list;
 

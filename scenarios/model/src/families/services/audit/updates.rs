@@ -7,7 +7,7 @@
 
 use seedbed_checkers::checkers::dataflow::LOST_UPDATE;
 use seedbed_encoding::Value;
-use seedbed_protocols::services::Statement;
+use seedbed_services::Statement;
 
 use super::copies::Copies;
 use super::keys::{KeyHistory, Write};

@@ -2,9 +2,9 @@
 
 use seedbed_checkers::checkers::dataflow::Finding;
 use seedbed_checkers::measures::plural;
+use seedbed_layers::LowerConfig;
 use seedbed_ordered::SortSlice;
-use seedbed_protocols::layers::LowerConfig;
-use seedbed_protocols::services::{Note, Place, Target};
+use seedbed_services::{Note, Place, Target};
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
 use super::{Inquiry, is_failure};

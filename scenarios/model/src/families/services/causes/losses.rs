@@ -2,7 +2,7 @@
 
 use seedbed_checkers::checkers::dataflow::Finding;
 use seedbed_ordered::SortSlice;
-use seedbed_protocols::services::{Note, Place, Receiver};
+use seedbed_services::{Note, Place, Receiver};
 use seedbed_sim::{EventId, Instant, NodeId};
 
 use super::{Inquiry, is_failure, last};

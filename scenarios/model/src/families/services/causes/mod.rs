@@ -12,8 +12,8 @@ use seedbed_checkers::checkers::dataflow::{
     DECODING_ERROR, LOST_FIELD, RECOVERY, STUCK_CONSUMER, request_of,
 };
 use seedbed_ordered::SortedSet;
-use seedbed_protocols::services::{DamageKind, Failure, Note, Place, Redelivery, Settings};
 use seedbed_report::text::plural;
+use seedbed_services::{DamageKind, Failure, Note, Place, Redelivery, Settings};
 use seedbed_sim::{EventId, Instant, NodeId, RequestId};
 
 pub(super) use self::outages::of_outage;

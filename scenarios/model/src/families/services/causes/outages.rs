@@ -1,8 +1,8 @@
 //! Explains an outage by the first failure of its first request, and by what led to that failure.
 
 use seedbed_checkers::checkers::dataflow::request_of;
-use seedbed_protocols::services::{Failure, Note, Place, Settings, Target};
 use seedbed_report::text::plural;
+use seedbed_services::{Failure, Note, Place, Settings, Target};
 use seedbed_sim::NodeId;
 use seedbed_view::view::IncidentKind;
 

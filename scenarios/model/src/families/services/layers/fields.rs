@@ -1,8 +1,8 @@
 //! The fields that replicate a part, or that connect it to another.
 
+use seedbed_layers::{COPIES_MAX, InSync};
 use seedbed_profiles::Profile;
-use seedbed_protocols::layers::{COPIES_MAX, InSync};
-use seedbed_protocols::services::{Broker, Replication, Settings, Store};
+use seedbed_services::{Broker, Replication, Settings, Store};
 
 use crate::families::layers::clusters;
 use crate::families::services::fields::{SIZE_MAX, topic};

@@ -4,8 +4,8 @@ pub(super) mod fields;
 
 use std::sync::Arc;
 
-use seedbed_protocols::layers::{InSync, Members, Part, PartKind};
-use seedbed_protocols::services::{Replication, Settings, Store, Target};
+use seedbed_layers::{InSync, Members, Part, PartKind};
+use seedbed_services::{Replication, Settings, Store, Target};
 use seedbed_sim::NodeId;
 
 use crate::families::layers::{Outline, clusters};

@@ -1,7 +1,7 @@
 //! Draws the bands, with their values and the lines that land on them.
 
 use seedbed_ordered::SortSlice;
-use seedbed_scenarios::view::values::{Change, PeriodKind};
+use seedbed_view::view::values::{Change, PeriodKind};
 
 use super::lines::landing_glyph;
 use super::{Layout, Painter};

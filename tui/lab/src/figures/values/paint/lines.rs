@@ -1,6 +1,6 @@
 //! Draws the lines between lanes.
 
-use seedbed_scenarios::view::values::{Landing, Line};
+use seedbed_view::view::values::{Landing, Line};
 
 use super::{Layout, Painter};
 use crate::figures::canvas::point;

@@ -3,9 +3,9 @@
 mod bands;
 mod lines;
 
-use seedbed_scenarios::view::marks::{Mark, Sign};
-use seedbed_scenarios::view::values::{PeriodKind, Request, When};
 use seedbed_sim::Instant;
+use seedbed_view::view::marks::{Mark, Sign};
+use seedbed_view::view::values::{PeriodKind, Request, When};
 
 use super::Layout;
 use super::labels::{BAR_LENGTH, Label, Owner, is_on_band, outcome_words, period_words, success};

@@ -1,6 +1,6 @@
 //! Adds the votes, commits and aborts of transactions to a story.
 
-use seedbed_protocols::transactions::{Cause, Commit, Timestamp};
+use seedbed_transactions::{Cause, Commit, Timestamp};
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::values::{Change, Datum, Landing};
 

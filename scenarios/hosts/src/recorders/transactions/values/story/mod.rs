@@ -9,8 +9,8 @@ mod statements;
 use bytes::Bytes;
 use seedbed_checkers::history::OperationId;
 use seedbed_ordered::SortedMap;
-use seedbed_protocols::transactions::{Commit, Note, Timestamp, Timestamps};
 use seedbed_sim::{Span, WallTime};
+use seedbed_transactions::{Commit, Note, Timestamp, Timestamps};
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::values::{
     Change, Datum, Landing, Line, Palette, Period, PeriodKind, Remark, Request, ValuesView, When,

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use seedbed_checkers::history::OperationId;
-use seedbed_protocols::transactions::{Command, Isolation, Keys, Lock, Note, Row, TransactionId};
+use seedbed_transactions::{Command, Isolation, Keys, Lock, Note, Row, TransactionId};
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::values::{Datum, Landing};
 
