@@ -1,6 +1,5 @@
 //! The directives that a chapter can contain, and their syntax.
 
-use seedbed::cli::arguments::parse_size;
 use seedbed_explain::sweep::Seeds;
 use seedbed_lab::layout::Size;
 use seedbed_lab::theme::Theme;
@@ -462,7 +461,7 @@ impl Options {
             "expect" if matches!(value, "met" | "unmet") => self.expect_met = Some(value == "met"),
             "expect" => return Err(format!("`expect` must be met or unmet, not `{value}`")),
             "lines" => self.lines = Some(parse_lines(value)?),
-            "size" => self.size = Some(parse_size(value)?),
+            "size" => self.size = Some(value.parse()?),
             "theme" => self.theme = value.parse()?,
             "crop" => self.crop = value.parse().map_err(|_| "`crop` is true or false")?,
             "at_ms" => self.at_ms = Some(whole_number(value)?),

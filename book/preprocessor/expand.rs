@@ -4,7 +4,7 @@ use crate::directive::{
     self, Compare, DIRECTIVES, Directive, Draw, Guarantees, Lines, Run, Screen,
 };
 use crate::{query, warehouse};
-use seedbed::cli::course;
+use seedbed::cli::exercises_markdown;
 use seedbed_model::file::reference;
 use std::fmt;
 
@@ -139,16 +139,16 @@ fn block<'a>(
             Ok(console("comparison", &comparison(compare), &text) + &html(&svg))
         }
         Directive::Exercises(topic) => {
-            course::markdown(topic).ok_or_else(|| format!("no exercise has the topic `{topic}`"))
+            exercises_markdown(topic).ok_or_else(|| format!("no exercise has the topic `{topic}`"))
         }
         Directive::Reference(name) => reference::markdown(name)
             .ok_or_else(|| format!("no reference table is called `{name}`")),
-        Directive::Query(query) => query::expand(query, following),
+        Directive::Query(query) => query::expand(query, 0, true, following),
         Directive::Encoding {
             options,
             status,
             has_text,
-        } => query::expand_encoding(options, *status, *has_text, following),
+        } => query::expand(options, *status, *has_text, following),
         Directive::Warehouse { name, shows } => {
             let figure = warehouse::figure(name).map_err(|error| error.to_string())?;
             require_phrases(&figure, shows)?;

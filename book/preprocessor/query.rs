@@ -3,8 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use seedbed::cli::encoding;
-use seedbed::cli::query::{Transcript, transcript};
+use seedbed::cli::{Transcript, transcript};
 
 use crate::claim;
 use crate::directive::Query;
@@ -13,22 +12,9 @@ use crate::expand::{console, html, require_phrases};
 /// The width of the output, which must match `.report` in `lab.css`.
 const COLUMNS: usize = 88;
 
-/// Takes the code block that follows the directive from `lines`, and returns its command with the
-/// output.
+/// Takes the code block that follows the directive from `lines`, and returns its command, with the
+/// output if `has_text`. The command must end with `status`.
 pub(crate) fn expand<'a>(
-    query: &Query,
-    lines: &mut impl Iterator<Item = &'a str>,
-) -> Result<String, String> {
-    let command = command(lines)?;
-    let arguments = command.strip_prefix("seedbed query ");
-    let arguments = arguments.ok_or("the command must begin with `seedbed query`")?;
-    let output = transcript(&shell_words(arguments)?, &files(), COLUMNS);
-    let output = output.map_err(|error| format!("{error:#}"))?;
-    Ok(console("query", &command, &output.text) + &check_and_draw(query, &output)?)
-}
-
-/// Does the same as [`expand`] for `seedbed encode`, `decode`, `evolve`, `disks` and `b-tree`.
-pub(crate) fn expand_encoding<'a>(
     options: &Query,
     status: u8,
     has_text: bool,
@@ -37,7 +23,7 @@ pub(crate) fn expand_encoding<'a>(
     let command = command(lines)?;
     let arguments = command.strip_prefix("seedbed ");
     let arguments = arguments.ok_or("the command must begin with `seedbed`")?;
-    let output = encoding::transcript(&shell_words(arguments)?, &files(), COLUMNS);
+    let output = transcript(&shell_words(arguments)?, &files(), COLUMNS);
     let (actual, output) = output.map_err(|error| format!("{error:#}"))?;
     if actual != status {
         return Err(format!(

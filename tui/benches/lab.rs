@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use ratatui::backend::CrosstermBackend;
 use ratatui::{Terminal, TerminalOptions, Viewport};
-use seedbed::cli::explore::Desktop;
+use seedbed::cli::Desktop;
 use seedbed_explain::experiment::Variant;
 use seedbed_lab::draw::draw;
 use seedbed_lab::host::Host;

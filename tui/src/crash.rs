@@ -67,7 +67,7 @@ pub(crate) fn watch_program(program: &'static str) {
 }
 
 /// Records which run is open, for use in a crash message.
-pub fn watch(scenario: &str, seed: u64) {
+pub(crate) fn watch(scenario: &str, seed: u64) {
     if let Ok(mut watched) = WATCHED.lock() {
         watched.run = Some((scenario.to_owned(), seed));
     }
@@ -159,7 +159,7 @@ pub(crate) fn restore_terminal() {
 ///
 /// The panic hook itself prints nothing, because a session catches panics in its nodes and reports
 /// them as findings.
-pub fn guard(perform: impl FnOnce() -> ExitCode) -> ExitCode {
+pub(crate) fn guard(perform: impl FnOnce() -> ExitCode) -> ExitCode {
     panic::set_hook(Box::new(|info| {
         if let Ok(mut last) = LAST_PANIC.try_lock() {
             *last = words(info);
@@ -224,10 +224,10 @@ pub(crate) mod tests {
     use seedbed_lab::model::{Goal, Model, Parent};
     use seedbed_lab::theme::Theme;
     use seedbed_lab::update::Input;
+    use seedbed_model::catalog;
     use seedbed_sim::Instant;
 
     use super::*;
-    use crate::cli::source::Source;
 
     struct NoThreads;
 
@@ -241,7 +241,10 @@ pub(crate) mod tests {
         };
         let model = Model::new(size, Theme::Mono, Parent::Shell);
         let mut host = Host::new(model, Box::new(NoThreads));
-        let text = Source::find(scenario).unwrap().text().unwrap();
+        let text = match catalog::find(scenario) {
+            Ok(entry) => entry.text.to_owned(),
+            Err(_) => std::fs::read_to_string(scenario).unwrap(),
+        };
         host.open(Variant::parse(scenario, &text).unwrap(), 1, None);
         host.finish();
         host.seek(Goal::Time(Instant::from_millis(millis)));
@@ -259,6 +262,15 @@ pub(crate) mod tests {
             lab: lab.map(|it| Replay::of(it, it.branches.current)),
             keys: vec![Key::Char(' '), Key::Right],
         })
+    }
+
+    #[test]
+    fn a_panic_becomes_an_exit_status_of_its_own() {
+        // Other tests need the usual hook to print their failures.
+        let hook = panic::take_hook();
+        let exit = guard(|| panic!("a bug"));
+        panic::set_hook(hook);
+        assert_eq!(exit, ExitCode::from(101));
     }
 
     #[test]

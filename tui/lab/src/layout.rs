@@ -22,6 +22,8 @@
 //! first row if it needs a lot of space. Sizes never depend on the current time in the run, so
 //! nothing moves during playback.
 
+use std::str::FromStr;
+
 use ratatui::layout::{Margin, Position, Rect};
 
 use crate::model::{Lab, Model};
@@ -38,6 +40,27 @@ pub struct Size {
     pub width: u16,
     /// The number of lines.
     pub height: u16,
+}
+
+impl FromStr for Size {
+    type Err = String;
+
+    /// Parses a size such as `120x40`, which must be neither too small nor too large to draw.
+    fn from_str(text: &str) -> Result<Self, String> {
+        let wrong = || {
+            let (width, height) = (SMALLEST.width, SMALLEST.height);
+            format!(
+                "a size is columns and lines, such as 120x40, from {width}x{height} to 1000x1000"
+            )
+        };
+        let (width, height) = text.split_once('x').ok_or_else(wrong)?;
+        let size = Self {
+            width: width.parse().map_err(|_| wrong())?,
+            height: height.parse().map_err(|_| wrong())?,
+        };
+        let sane = size.holds(SMALLEST) && size.width <= 1_000 && size.height <= 1_000;
+        sane.then_some(size).ok_or_else(wrong)
+    }
 }
 
 /// The smallest screen size at which the interface is drawn.
@@ -474,4 +497,23 @@ pub fn window(area: Rect, width: u16, height: usize) -> Rect {
     };
     let height = height.min(usize::from(area.height)) as u16;
     Rect::new(area.x + (area.width - width) / 2, area.y, width, height)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_have_bounds() {
+        let small = Size {
+            width: 80,
+            height: 24,
+        };
+        assert_eq!("80x24".parse(), Ok(small));
+        for text in [
+            "", "80", "80x", "59x24", "80x15", "1001x40", "-1x40", "80x24x3",
+        ] {
+            assert!(text.parse::<Size>().is_err(), "{text}");
+        }
+    }
 }

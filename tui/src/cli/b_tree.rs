@@ -1,15 +1,18 @@
 //! The `seedbed b-tree` command, which prints the lessons of [`seedbed_store::b_tree`].
 
-use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
+use clap::{Args, ValueEnum};
 use seedbed_store::b_tree;
 
 use super::console::Console;
 use super::exit::Exit;
 
-pub(super) const NAME: &str = "b-tree";
+const EXAMPLES: &str = "Examples:
+  seedbed b-tree latches
+  seedbed b-tree savings --key-bytes 16";
 
 #[derive(Args)]
-struct Options {
+#[command(after_help = EXAMPLES)]
+pub(super) struct Options {
     /// The lesson
     #[arg(value_enum)]
     lesson: Lesson,
@@ -29,14 +32,7 @@ enum Lesson {
     Savings,
 }
 
-pub(super) fn command() -> Command {
-    Options::augment_args(Command::new(NAME))
-        .about("See why a B-tree has latches, short keys and links")
-        .after_help("Examples:\n  seedbed b-tree latches\n  seedbed b-tree savings --key-bytes 16")
-}
-
-pub(super) fn b_tree(matches: &ArgMatches, console: &Console) -> anyhow::Result<Exit> {
-    let options = Options::from_arg_matches(matches)?;
+pub(super) fn b_tree(options: &Options, console: &Console) -> anyhow::Result<Exit> {
     console.print(&match options.lesson {
         Lesson::Latches => b_tree::latches(console.width)?,
         Lesson::Savings => b_tree::savings(options.rows, options.key_bytes.into(), console.width)?,

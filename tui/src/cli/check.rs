@@ -1,12 +1,13 @@
 //! The `seedbed check` command, which checks a history from any system.
 
+mod arguments;
+
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::path::Path;
 use std::time::Instant;
 
 use anyhow::{Context, bail};
-use clap::{Arg, ArgMatches, Command, value_parser};
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::checkers::{
     Budget, FinalState, InitialState, Model, NullRead, Setting, Terms,
@@ -19,8 +20,9 @@ use seedbed_model::file;
 use seedbed_text::records::{Framing, Records};
 use seedbed_tools::check::{self, Asked, Case, Judge, TransactionAnswer, Verdict};
 
-use super::Environment;
-use super::arguments::{CheckOptions, Format, Initial};
+use self::arguments::Initial;
+pub(super) use self::arguments::Options;
+use super::arguments::Format;
 use super::draw::PictureFile;
 use super::exit::Exit;
 use super::output::{print_as, tell};
@@ -44,32 +46,7 @@ const COMPRESSED: [(&[u8], &str, &str); 5] = [
     (b"PK\x03\x04", "zip", "unzip -p"),
 ];
 
-/// Adds `--total` to the `check` command. The public [`CheckOptions`] can't take another field.
-pub(super) fn add_options(command: Command) -> Command {
-    if command.get_name() != "check" {
-        return command;
-    }
-    let total = Arg::new("total")
-        .long("total")
-        .value_name("N")
-        .allow_negative_numbers(true)
-        .value_parser(value_parser!(i64));
-    command.arg(total.help("The sum of a bank's balances [default: inferred from the reads]"))
-}
-
-/// Returns the value of `--total`, given the matches of the whole program.
-pub(super) fn total(matches: &ArgMatches) -> Option<i64> {
-    matches
-        .subcommand_matches("check")?
-        .get_one("total")
-        .copied()
-}
-
-pub(super) fn check(
-    options: &CheckOptions,
-    total: Option<i64>,
-    env: &Environment,
-) -> anyhow::Result<Exit> {
+pub(super) fn check(options: &Options) -> anyhow::Result<Exit> {
     let listed = listed(options)?;
     let asked = match (&*listed, &options.guarantee) {
         ([only], _) => Asked::One(only),
@@ -82,16 +59,16 @@ pub(super) fn check(
     let imported = match read(options)? {
         Contents::Operations(imported) => imported,
         Contents::Transactions(mut imported) => {
-            if let Some(total) = total {
+            if let Some(total) = options.total {
                 if imported.transactions.bank_total().is_none() {
                     bail!("`--total` applies to a bank, but no transaction read all accounts");
                 }
                 imported.transactions.set_bank_total(total.into());
             }
-            return check_transactions(options, &listed, *imported, terms, picture, began, env);
+            return check_transactions(options, &listed, *imported, terms, picture, began);
         }
     };
-    if total.is_some() {
+    if options.total.is_some() {
         bail!(
             "{} holds single operations, but `--total` applies to a bank",
             name(&options.file)
@@ -146,7 +123,7 @@ pub(super) fn check(
         judged_in.as_secs_f64()
     ));
     let text = match options.format {
-        Format::Text if env.wants_details => answer.to_text(),
+        Format::Text if options.verdicts.details => answer.to_text(),
         Format::Text => answer.to_short_text(),
         Format::Json => answer.to_json() + "\n",
     };
@@ -155,7 +132,7 @@ pub(super) fn check(
 }
 
 /// Returns the guarantees that `--guarantee` lists. There are none if it is absent or asks for all.
-fn listed(options: &CheckOptions) -> anyhow::Result<Vec<Judge>> {
+fn listed(options: &Options) -> anyhow::Result<Vec<Judge>> {
     let names = options.guarantee.iter().filter(|it| *it != check::LADDER);
     let mut judges: Vec<Judge> = Vec::new();
     for name in names.flat_map(|it| it.split(',')) {
@@ -172,13 +149,12 @@ fn listed(options: &CheckOptions) -> anyhow::Result<Vec<Judge>> {
 }
 
 fn check_transactions(
-    options: &CheckOptions,
+    options: &Options,
     listed: &[Judge],
     mut imported: ImportedTransactions,
     terms: Terms,
     picture: Option<PictureFile>,
     began: Instant,
-    env: &Environment,
 ) -> anyhow::Result<Exit> {
     let file = name(&options.file);
     let level = |judge: &Judge| {
@@ -223,7 +199,7 @@ fn check_transactions(
         (began.elapsed() - read_in).as_secs_f64()
     ));
     let text = match options.format {
-        Format::Text if env.wants_details => answer.to_text(),
+        Format::Text if options.verdicts.details => answer.to_text(),
         Format::Text => answer.to_short_text(),
         Format::Json => answer.to_json() + "\n",
     };
@@ -253,7 +229,7 @@ fn exit(verdict: Verdict) -> Exit {
 }
 
 /// Returns whether a read returned null, and neither the format nor the user says what that means.
-fn has_unexplained_null_reads(options: &CheckOptions, imported: &Imported) -> bool {
+fn has_unexplained_null_reads(options: &Options, imported: &Imported) -> bool {
     let is_null_read = |operation: &Operation| {
         !operation.is_update() && matches!(operation.completion(), Some(Completion::Ok(None)))
     };
@@ -271,7 +247,7 @@ fn name(path: &Path) -> String {
     }
 }
 
-fn read(options: &CheckOptions) -> anyhow::Result<Contents> {
+fn read(options: &Options) -> anyhow::Result<Contents> {
     let hints = Hints {
         format: options.input_format.map(Into::into),
         add: match options.model {
@@ -323,7 +299,7 @@ fn read_finals(path: &Path) -> anyhow::Result<FinalState> {
     Ok(import::read_finals(&path.display().to_string(), &bytes)?)
 }
 
-fn setting(options: &CheckOptions, imported: &Imported) -> Setting {
+fn setting(options: &Options, imported: &Imported) -> Setting {
     let budget = Budget::default();
     let (initial, initial_state) = match &options.initial {
         Initial::Value(value) => (value.clone(), InitialState::Given),
@@ -347,7 +323,7 @@ fn setting(options: &CheckOptions, imported: &Imported) -> Setting {
     }
 }
 
-fn terms(options: &CheckOptions, asked: Asked) -> anyhow::Result<Terms> {
+fn terms(options: &Options, asked: Asked) -> anyhow::Result<Terms> {
     match asked {
         Asked::One(judge) if judge.terms.is_empty() && !options.terms.is_empty() => {
             bail!(

@@ -2,7 +2,6 @@
 //! The comparison logic (designs, pairs and intervals) is in [`seedbed_tools::compare`]. This
 //! module adds the threads, the progress bar and the picture file.
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use anyhow::bail;
@@ -10,15 +9,15 @@ use clap::Args;
 use seedbed_explain::sweep::Seeds;
 use seedbed_tools::compare::{self, Comparison, Design, DesignError, SEEDS_MAX, Setting};
 
-use super::arguments::Format;
+use super::arguments::{Format, JobsArgs, ScenarioArgs, SettingArgs, described};
 use super::draw::PictureFile;
 use super::exit::Exit;
 use super::output::print_as;
+use super::program::ProgramArgs;
 use super::source::Source;
 use super::{Environment, progress, workers};
 
-/// Usage examples for the help text.
-pub(super) const EXAMPLES: &str = "Examples:
+const EXAMPLES: &str = "Examples:
   seedbed compare failover/lost-writes --set acknowledgement=asynchronous,any,majority
   seedbed compare my.toml --set heartbeat=20ms,50ms --set network.delay=1ms,20ms --seeds 1..301
   seedbed compare my.toml --set 'acknowledgement={ wait = \"any\", count = 2 },all'
@@ -31,35 +30,35 @@ every combination; the first is the baseline. A single value is compared with th
 To look at one of the designs:
   seedbed show failover/lost-writes --set acknowledgement=majority > my.toml && seedbed explore my.toml";
 
-/// The options of `seedbed compare`.
-#[derive(Args, Debug)]
-pub struct Options {
-    /// A setting and the values to compare; can be repeated
-    #[arg(long = "set", value_name = "SETTING=A,B", required = true)]
-    pub settings: Vec<Setting>,
+#[derive(Args)]
+#[command(after_help = EXAMPLES)]
+#[command(mut_args = described("set", "A setting and the values to compare; can be repeated"))]
+#[command(mut_arg("set", |set| set.value_name("SETTING=A,B").required(true)))]
+pub(super) struct Options {
+    #[command(flatten)]
+    scenario: ScenarioArgs,
+    #[command(flatten)]
+    settings: SettingArgs<Setting>,
     /// The range of seeds, including A and excluding B
     #[arg(long, value_name = "A..B", default_value = "1..101")]
-    pub seeds: Seeds,
-    /// The number of parallel runs
-    #[arg(long, value_name = "N", help = workers::help("The number of parallel runs"))]
-    pub jobs: Option<NonZeroUsize>,
+    seeds: Seeds,
+    #[command(flatten)]
+    jobs: JobsArgs,
     /// Draw the differences to this file, as PNG if its name ends in .png
     #[arg(long, value_name = "FILE")]
-    pub svg: Option<PathBuf>,
+    svg: Option<PathBuf>,
     /// Replace the picture if it exists
     #[arg(long, requires = "svg")]
-    pub force: bool,
+    force: bool,
     /// The output format
     #[arg(long, value_enum, default_value_t)]
-    pub format: Format,
+    format: Format,
+    #[command(flatten)]
+    pub(super) program: ProgramArgs,
 }
 
 /// Runs the comparison and prints the results.
-pub(super) fn compare(
-    env: &Environment,
-    scenario: &str,
-    options: &Options,
-) -> anyhow::Result<Exit> {
+pub(super) fn compare(env: &Environment, options: &Options) -> anyhow::Result<Exit> {
     let seeds = options.seeds;
     if seeds.count() > SEEDS_MAX {
         bail!(
@@ -68,12 +67,16 @@ pub(super) fn compare(
         );
     }
     let svg = PictureFile::new(options.svg.as_deref(), options.force)?;
-    let source = env.find(scenario)?;
+    let source = env.find(&options.scenario.name)?;
     let name = source.name();
     let text = env.read(&source)?.0;
-    let designs =
-        compare::designs_among(env.protocols_for(&source), &name, &text, &options.settings)
-            .map_err(told)?;
+    let designs = compare::designs_among(
+        env.protocols_for(&source),
+        &name,
+        &text,
+        &options.settings.set,
+    )
+    .map_err(told)?;
     let comparison = run(&name, &designs, seeds, options.jobs)?;
     if let Some(file) = svg {
         file.write(&comparison.to_picture())?;
@@ -92,15 +95,10 @@ pub(super) fn compare(
 
 /// Runs every design at every seed. All designs run for one seed before the next seed starts, so
 /// that the progress bar's time estimate is accurate.
-fn run(
-    name: &str,
-    designs: &[Design],
-    seeds: Seeds,
-    jobs: Option<NonZeroUsize>,
-) -> anyhow::Result<Comparison> {
+fn run(name: &str, designs: &[Design], seeds: Seeds, jobs: JobsArgs) -> anyhow::Result<Comparison> {
     let count = designs.len() * usize::try_from(seeds.count())?;
     let bar = progress::bar(count as u64, 0);
-    let ran = workers::all(count, workers::count(jobs), |index| {
+    let ran = workers::all(count, jobs.count(), |index| {
         let seed = seeds.from + (index / designs.len()) as u64;
         let ran = compare::run(name, &designs[index % designs.len()], seed);
         bar.inc(1);

@@ -16,7 +16,6 @@ const PIPE_WIDTH: usize = 80;
 
 /// What a command printed and drew.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Transcript {
     /// Standard output and standard error, in the order in which a terminal shows them.
     pub text: String,
@@ -85,8 +84,7 @@ impl Console {
         path: Option<&Path>,
         force: bool,
     ) -> anyhow::Result<Option<OutputFile>> {
-        let path = path.filter(|_| self.transcript.is_none());
-        path.map(|path| OutputFile::new(path, force)).transpose()
+        OutputFile::if_named(path.filter(|_| self.transcript.is_none()), force)
     }
 
     /// Writes an image to its file, or to the transcript if it is SVG.

@@ -1,18 +1,16 @@
 //! The `seedbed disks` command. The model is in [`seedbed_tools::disks`].
 
 use anyhow::{anyhow, ensure};
-use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
+use clap::{Args, ValueEnum};
 use seedbed_sim::Seed;
 use seedbed_tools::disks::{Fleet, Placement, Simulation};
 use seedbed_workbench::render::{counted, grouped, wrap};
 use serde_json::json;
 
 use super::arguments::quantities::parse_count;
-use super::arguments::{self, Format};
+use super::arguments::{Format, SeedArgs};
 use super::console::Console;
 use super::exit::Exit;
-
-pub(super) const NAME: &str = "disks";
 
 const EXAMPLES: &str = "Examples:
   seedbed disks --disks 10000 --lifetime 27y --copies 2 --repair 1d
@@ -21,7 +19,8 @@ const EXAMPLES: &str = "Examples:
 A time is a number and a unit: m for minutes, h, d or y.";
 
 #[derive(Args)]
-struct Options {
+#[command(after_help = EXAMPLES)]
+pub(super) struct Options {
     /// The number of disks
     #[arg(long, value_name = "N", default_value = "10000", value_parser = parse_count)]
     disks: u64,
@@ -55,7 +54,7 @@ struct Options {
     #[arg(long, value_name = "N", value_parser = parse_count)]
     years: Option<u64>,
     #[command(flatten)]
-    seed: arguments::Seed,
+    seed: SeedArgs,
     /// The output format
     #[arg(long, value_enum, default_value_t)]
     format: Format,
@@ -69,14 +68,7 @@ enum Choice {
     Random,
 }
 
-pub(super) fn command() -> Command {
-    Options::augment_args(Command::new(NAME))
-        .about("Predict disk failures and the chance of losing data")
-        .after_help(EXAMPLES)
-}
-
-pub(super) fn disks(matches: &ArgMatches, console: &Console) -> anyhow::Result<Exit> {
-    let options = Options::from_arg_matches(matches)?;
+pub(super) fn disks(options: &Options, console: &Console) -> anyhow::Result<Exit> {
     ensure!(
         options.chunks.is_none() || options.placement == Choice::Random,
         "--chunks needs --placement random"
@@ -99,7 +91,7 @@ pub(super) fn disks(matches: &ArgMatches, console: &Console) -> anyhow::Result<E
     let years = options.years.unwrap_or_else(|| fleet.usual_years());
     let simulate = |burst, share| {
         fleet
-            .simulate(years, burst, share, Seed(options.seed.seed))
+            .simulate(years, burst, share, Seed(options.seed.or_default()))
             .map_err(|it| anyhow!("{it}; see --years and --burst"))
     };
     let correlated = options

@@ -2,66 +2,126 @@
 //! its replicated logs, the versions of a key, or the picture of its lesson, as SVG or PNG.
 
 use std::io::{self, IsTerminal, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
+use clap::{Args, ValueEnum};
 use ratatui::buffer::Buffer;
+use seedbed_lab::text::parse_span;
 use seedbed_session::{self as session, Keep, Session};
-use seedbed_sim::{Instant, Seed};
+use seedbed_sim::{Instant, Seed, Span};
 use seedbed_tools::draw::{self, Around, Frame, Picture, Theme};
 
 use super::Environment;
-use super::arguments::{DrawOptions, ImageFormat};
+use super::arguments::RunArgs;
 use super::exit::Exit;
-use super::explore::lesson_picture;
+use super::explore::lesson_picture::LessonArgs;
 use super::output::OutputFile;
-use super::source::{self};
+use super::program::ReplayArgs;
 use crate::crash;
-use seedbed_lab::model::Model;
 
 #[cfg(feature = "png")]
 mod png;
 
+const EXAMPLES: &str = "Examples:
+  seedbed draw ddia/5-3 --out stale-read.svg
+  seedbed draw ddia/5-4 --around anomaly:2 --theme dark --out second.png
+  seedbed draw lag/crash-catch-up --from 1190ms --to 1230ms > catch-up.svg
+  seedbed draw ddia/5-3 --lesson --out answer.png
+
+By default it draws the first anomaly and what led to it, or the whole run if there is none.";
+
+#[derive(Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct Options {
+    #[command(flatten)]
+    run: RunArgs,
+    /// The virtual time at which the window starts, such as 120ms [default: the start of the run]
+    #[arg(long, value_name = "TIME", value_parser = parse_span)]
+    from: Option<Span>,
+    /// The virtual time at which the window ends [default: the end of the run]
+    #[arg(long, value_name = "TIME", value_parser = parse_span)]
+    to: Option<Span>,
+    /// Centre the window on an event: anomaly, anomaly:2 for the second one, fault, or fault:2
+    #[arg(long, value_name = "WHAT", conflicts_with_all = ["from", "to"])]
+    around: Option<Around>,
+    /// Draw the history as clients saw it, with a lane for each process and a bar for each
+    /// operation
+    #[arg(long, conflicts_with_all = ["from", "to"])]
+    timeline: bool,
+    /// Draw the protocol's own state, such as its replicated logs, at this virtual time
+    #[arg(long, visible_alias = "sections", value_name = "TIME", value_parser = parse_span, conflicts_with_all = ["from", "to", "around", "timeline"])]
+    logs: Option<Span>,
+    /// Draw the version graph of this key
+    #[arg(long, value_name = "KEY", conflicts_with_all = ["from", "to", "around", "timeline", "logs"])]
+    versions: Option<String>,
+    /// The colour theme: light, dark, or auto for an SVG that follows its page
+    #[arg(long, value_name = "THEME", value_parser = parse_theme, default_value = "auto")]
+    theme: Theme,
+    /// The image format [default: inferred from the file name]
+    #[arg(long, value_enum)]
+    format: Option<ImageFormat>,
+    /// The file to write [default: standard output]
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// Replace the file if it exists
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    lesson: LessonArgs,
+    #[command(flatten)]
+    pub(super) replay: ReplayArgs,
+}
+
+/// The format of an image.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum ImageFormat {
+    /// A vector image
+    Svg,
+    /// A bitmap image
+    Png,
+}
+
+fn parse_theme(text: &str) -> Result<Theme, String> {
+    match text {
+        "auto" => Ok(Theme::Auto),
+        "light" => Ok(Theme::Light),
+        "dark" => Ok(Theme::Dark),
+        _ => Err("a theme is auto, light or dark".to_owned()),
+    }
+}
+
 /// Draws the picture that the options request.
-pub(super) fn draw(
-    env: &Environment,
-    argument: &str,
-    seed: Option<u64>,
-    options: &DrawOptions,
-    lesson: &lesson_picture::Options,
-) -> anyhow::Result<Exit> {
+pub(super) fn draw(env: &Environment, options: &Options) -> anyhow::Result<Exit> {
+    let (run, lesson) = (&options.run, &options.lesson);
     let format = options
         .format
         .unwrap_or_else(|| by_name(options.out.as_deref()));
-    let out = options
-        .out
-        .as_ref()
-        .map(|path| OutputFile::new(path, options.force))
-        .transpose()?;
+    let out = OutputFile::if_named(options.out.as_deref(), options.force)?;
     if format == ImageFormat::Png && out.is_none() && io::stdout().is_terminal() {
         bail!("a PNG can't be written to a terminal; name a file with --out");
     }
-    let trace = super::explore::recorded::open(argument, seed)?;
+    let trace = super::explore::recorded::open(run)?;
     if lesson.is_wanted && trace.is_none() {
-        let model = lesson.model(env, argument, seed, options.theme)?;
+        let model = lesson.model(env, run, options.theme)?;
         let cells = seedbed_lab::draw::picture_cells(&model);
         let image = encode_cells(&cells, &seedbed_lab::draw::title(&model), format)?;
         write_image(&image, out.as_ref())?;
         return Ok(Exit::Done);
     }
     let picture = match (trace, options.timeline, options.logs, &options.versions) {
-        (Some(run), false, None, None) if options.around.is_none() && !lesson.is_wanted => {
+        (Some(trace), false, None, None) if options.around.is_none() && !lesson.is_wanted => {
             let [from, to] =
                 [options.from, options.to].map(|it| it.map(|span| Instant::ZERO + span));
-            run.picture(from, to)?
+            trace.picture(from, to)?
         }
         (Some(_), ..) => {
             bail!("a trace has only a space-time diagram, whose window --from and --to choose")
         }
-        (_, true, ..) => timeline(env, argument, seed, options.around)?,
-        (_, _, Some(at), _) => logs(env, argument, seed, Instant::ZERO + at)?,
-        (.., Some(key)) => versions(env, argument, seed, key)?,
-        _ => picture_of_run(env, argument, seed, options.frame())?,
+        (_, true, ..) => timeline(env, run, options.around)?,
+        (_, _, Some(at), _) => logs(env, run, Instant::ZERO + at)?,
+        (.., Some(key)) => versions(env, run, key)?,
+        _ => picture_of_run(env, run, options.frame())?,
     };
     write_image(&encode(&picture, options.theme, format)?, out.as_ref())?;
     Ok(Exit::Done)
@@ -86,7 +146,7 @@ pub(super) struct PictureFile(OutputFile, ImageFormat);
 impl PictureFile {
     /// Checks that the file may be written, if one is named.
     pub(super) fn new(path: Option<&Path>, force: bool) -> anyhow::Result<Option<Self>> {
-        let file = path.map(|it| OutputFile::new(it, force)).transpose()?;
+        let file = OutputFile::if_named(path, force)?;
         Ok(file.map(|file| Self(file, by_name(path))))
     }
 
@@ -105,25 +165,12 @@ pub(super) fn write_image(bytes: &[u8], out: Option<&OutputFile>) -> anyhow::Res
     Ok(stdout.flush()?)
 }
 
-/// Renders the lab's screen in the format implied by the name of the output file.
-pub(super) fn screen(model: &Model, path: Option<&Path>) -> anyhow::Result<Vec<u8>> {
-    let (cells, title) = (
-        seedbed_lab::draw::screen(model),
-        seedbed_lab::draw::title(model),
-    );
-    encode_screen(&cells, &title, path)
-}
-
-/// Renders the cells of a screen in the format implied by the name of the output file.
-pub(super) fn encode_screen(
+/// Renders the cells of a screen.
+pub(super) fn encode_cells(
     cells: &Buffer,
     title: &str,
-    path: Option<&Path>,
+    format: ImageFormat,
 ) -> anyhow::Result<Vec<u8>> {
-    encode_cells(cells, title, by_name(path))
-}
-
-fn encode_cells(cells: &Buffer, title: &str, format: ImageFormat) -> anyhow::Result<Vec<u8>> {
     match format {
         ImageFormat::Svg => Ok(seedbed_lab::picture::svg(cells, title).into_bytes()),
         #[cfg(feature = "png")]
@@ -145,61 +192,36 @@ pub(super) fn by_name(path: Option<&Path>) -> ImageFormat {
     }
 }
 
-/// Draws a space-time diagram of the scenario `argument` (a catalog name or a file) as SVG.
-///
-/// # Errors
-/// Returns an error if the scenario does not exist, its file is invalid, or the frame does not fit
-/// the run.
-pub fn diagram(argument: &str, seed: u64, frame: Frame, theme: Theme) -> anyhow::Result<String> {
-    Ok(picture_of_run(&Environment::default(), argument, Some(seed), frame)?.svg(theme))
-}
-
-/// Opens a run of the scenario `argument`, and returns it with a title for its pictures.
+/// Opens a run, and returns it with a title for its pictures.
 fn open(
     env: &Environment,
-    argument: &str,
-    given_seed: Option<u64>,
+    run: &RunArgs,
     keep: Keep,
 ) -> anyhow::Result<(Box<dyn Session>, String)> {
-    let source = env.find(argument)?;
+    let source = env.find(&run.scenario.name)?;
     let (name, (text, scenario)) = (source.name(), env.read(&source)?);
-    let seed = source::seed(given_seed, &text);
+    let seed = run.seed.or_of_file(&text);
     crash::watch(&name, seed);
     let session = session::open(&name, scenario, Seed(seed), keep);
     Ok((session, format!("{name}, seed {seed}")))
 }
 
-fn picture_of_run(
-    env: &Environment,
-    argument: &str,
-    seed: Option<u64>,
-    frame: Frame,
-) -> anyhow::Result<Picture> {
-    let (mut session, _) = open(env, argument, seed, Keep::Everything)?;
+fn picture_of_run(env: &Environment, run: &RunArgs, frame: Frame) -> anyhow::Result<Picture> {
+    let (mut session, _) = open(env, run, Keep::Everything)?;
     session.run_to_end();
     Ok(draw::picture_of_run(session.as_ref(), frame)?)
 }
 
-/// Draws the replicated logs of the scenario `argument` at the given time.
-fn logs(
-    env: &Environment,
-    argument: &str,
-    seed: Option<u64>,
-    at: Instant,
-) -> anyhow::Result<Picture> {
-    let (mut session, _) = open(env, argument, seed, Keep::Digest)?;
+/// Draws the replicated logs of a run at the given time.
+fn logs(env: &Environment, run: &RunArgs, at: Instant) -> anyhow::Result<Picture> {
+    let (mut session, _) = open(env, run, Keep::Digest)?;
     session.run_until(at);
     Ok(draw::picture_of_sections(session.as_ref()))
 }
 
-/// Draws the versions of a key in the scenario `argument`, from its first write to its last.
-fn versions(
-    env: &Environment,
-    argument: &str,
-    seed: Option<u64>,
-    key: &str,
-) -> anyhow::Result<Picture> {
-    let (mut session, title) = open(env, argument, seed, Keep::Digest)?;
+/// Draws the versions of a key in a run, from its first write to its last.
+fn versions(env: &Environment, run: &RunArgs, key: &str) -> anyhow::Result<Picture> {
+    let (mut session, title) = open(env, run, Keep::Digest)?;
     session.run_to_end();
     let title = format!("{title}: versions of {key}");
     let picture = draw::versions::picture(&session.history(), key, &title);
@@ -208,14 +230,9 @@ fn versions(
     })
 }
 
-/// Draws the history of the scenario `argument` as a timeline, centred on an anomaly if there is
+/// Draws the history of a run as a timeline, centred on an anomaly if there is
 /// one.
-fn timeline(
-    env: &Environment,
-    argument: &str,
-    seed: Option<u64>,
-    around: Option<Around>,
-) -> anyhow::Result<Picture> {
+fn timeline(env: &Environment, run: &RunArgs, around: Option<Around>) -> anyhow::Result<Picture> {
     let wanted = match around {
         None => None,
         Some(Around::Anomaly(number)) => Some(number),
@@ -223,13 +240,13 @@ fn timeline(
             bail!("a timeline is drawn around an anomaly, not around a fault")
         }
     };
-    let (mut session, title) = open(env, argument, seed, Keep::Digest)?;
+    let (mut session, title) = open(env, run, Keep::Digest)?;
     session.run_to_end();
     let picture = draw::timeline::picture_of_run(session.as_ref(), &title, wanted)?;
     Ok(picture)
 }
 
-impl DrawOptions {
+impl Options {
     fn frame(&self) -> Frame {
         let instant = |span| Instant::ZERO + span;
         match (self.around, self.from, self.to) {

@@ -17,10 +17,6 @@ pub(super) struct Environment {
     pub(super) base: Protocols,
     /// The command, if it runs a scenario.
     pub(super) invocation: Option<Invocation>,
-    /// Whether the command has `--details`.
-    pub(super) wants_details: bool,
-    /// Whether the command has `--strict`.
-    pub(super) is_strict: bool,
     /// The outside program or its record, and the protocols that include it.
     supply: OnceLock<(&'static Records, Protocols)>,
 }
@@ -30,13 +26,12 @@ impl From<Protocols> for Environment {
         Self {
             base,
             invocation: None,
-            wants_details: false,
-            is_strict: false,
             supply: OnceLock::new(),
         }
     }
 }
 
+#[cfg(test)]
 impl Default for Environment {
     fn default() -> Self {
         Protocols::BUILT_IN.into()
@@ -79,7 +74,7 @@ impl Environment {
 
     /// See [`Source::find`].
     pub(super) fn find(&self, argument: &str) -> anyhow::Result<Source> {
-        Source::find_for(self.program(), argument)
+        Source::find(self.program(), argument)
     }
 
     /// Returns the protocols that a scenario may name. A catalog scenario always uses the built-in
@@ -91,9 +86,18 @@ impl Environment {
         }
     }
 
-    /// See [`Source::read`].
+    /// Returns the text of a source and its scenario. The source is read only once.
     pub(super) fn read(&self, source: &Source) -> anyhow::Result<(String, Scenario)> {
-        self.apply(source, &source.text()?, &[])
+        self.read_changed(source, &[])
+    }
+
+    /// Like [`read`](Self::read), with `settings` applied.
+    pub(super) fn read_changed(
+        &self,
+        source: &Source,
+        settings: &[String],
+    ) -> anyhow::Result<(String, Scenario)> {
+        self.apply(source, &source.text()?, settings)
     }
 
     /// Parses the `text` of a source after applying `settings`. Only the result has to be valid.

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use clap::{Arg, ArgAction, Command};
-use seedbed_report::{Conclusion, Status};
+use clap::Command;
+use seedbed_report::Status;
 
 /// | status | meaning |
 /// |--:|---|
@@ -17,7 +17,7 @@ use seedbed_report::{Conclusion, Status};
 ///
 /// A reader that closes the output pipe does not change the status of a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
+pub(super) enum Exit {
     /// The command succeeded, and any expectations hold.
     Done,
     /// Expectations do not hold, or the same seed gave two different runs.
@@ -29,7 +29,7 @@ pub enum Exit {
 }
 
 /// The general table of exit statuses, as printed by `seedbed --help`.
-pub const TABLE: &str = "Exit status:
+pub(super) const TABLE: &str = "Exit status:
   0  success
   1  the answer is negative, such as an expectation that is not met or a key that does not exist
   2  bad input
@@ -160,26 +160,6 @@ fn meanings(command: &str) -> &'static [&'static str] {
     }
 }
 
-/// Adds `--strict` and `--details` to the commands whose public types can't take another field.
-pub(super) fn add_options(mut command: Command) -> Command {
-    let flag = |name, help| {
-        Arg::new(name)
-            .long(name)
-            .action(ArgAction::SetTrue)
-            .help(help)
-    };
-    if matches!(command.get_name(), "run" | "sweep" | "merge" | "check") {
-        command = command.arg(flag(
-            "strict",
-            "Also fail on a violation that the file expects or allows",
-        ));
-    }
-    if matches!(command.get_name(), "sweep" | "merge" | "check") {
-        command = command.arg(flag("details", "Print every verdict and every table"));
-    }
-    command
-}
-
 /// Appends the relevant exit statuses to the `--help` text of a command and of each of its
 /// subcommands.
 pub(super) fn document(command: Command) -> Command {
@@ -204,16 +184,6 @@ fn document_below(parent: &str, command: Command) -> Command {
 }
 
 impl Exit {
-    /// Applies `--strict`, if it was given, to the status of a command with this outcome.
-    pub(super) fn strictly(self, env: &super::Environment, outcome: Conclusion) -> Self {
-        match outcome {
-            _ if !env.is_strict || self == Self::NotAsExpected => self,
-            Conclusion::Ok => self,
-            Conclusion::Violated => Self::NotAsExpected,
-            _ => Self::Undecided,
-        }
-    }
-
     pub(super) fn status(self) -> u8 {
         match self {
             Self::Done => 0,
@@ -244,11 +214,11 @@ impl From<Exit> for ExitCode {
 mod tests {
     use clap::CommandFactory;
 
-    use crate::cli::arguments::Arguments;
+    use crate::cli::command::CommandLine;
 
     /// Returns the lines of a command's `--help` that describe exit statuses.
     fn statuses(path: &str) -> Vec<String> {
-        let root = Arguments::command();
+        let root = CommandLine::command();
         let command = path
             .split(' ')
             .fold(&root, |parent, name| parent.find_subcommand(name).unwrap());
@@ -271,7 +241,7 @@ mod tests {
             let listed: String = statuses(path).iter().map(|line| &line[..1]).collect();
             assert_eq!(listed, digits, "{path}");
         }
-        for command in Arguments::command().get_subcommands() {
+        for command in CommandLine::command().get_subcommands() {
             let (name, table) = (command.get_name(), statuses(command.get_name()).concat());
             assert_eq!(table.contains("history"), name == "check", "{name}");
             assert_eq!(table.contains("store"), name == "store", "{name}");

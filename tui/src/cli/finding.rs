@@ -11,7 +11,7 @@ use seedbed_session::{self as session, Keep, determinism};
 use seedbed_sim::Seed;
 use serde_json::{Value, json};
 
-use super::arguments::Format;
+use super::arguments::JobsArgs;
 use super::environment::Environment;
 use super::output::{self, OutputFile, tell};
 use super::shrink;
@@ -43,17 +43,14 @@ impl Saved {
         mut finding: Finding,
         path: &Path,
         seconds: u64,
-        jobs: Option<std::num::NonZeroUsize>,
+        jobs: JobsArgs,
     ) -> anyhow::Result<Self> {
-        let options = shrink::Options {
+        let options = shrink::ShrinkArgs {
             keep: Some(finding.check.clone()),
             any_design: false,
             seconds: Some(seconds),
             regression: true,
             jobs,
-            out: None,
-            force: false,
-            format: Format::Text,
         };
         let mut shrunk = None;
         let is_repeatable = !is_irregular(&finding.scenario, finding.seed.0);
@@ -89,11 +86,11 @@ impl Saved {
 
     /// Describes the violation, its cause and a cure, followed by `summary` and the commands that show
     /// the run.
-    pub(super) fn to_text(&self, env: &Environment, summary: &str) -> String {
+    pub(super) fn to_text(&self, env: &Environment, summary: &str, wants_details: bool) -> String {
         let (path, command) = (self.path.display(), self.lab_command(env));
         let end =
             format!("saved as  {path}, which fails until the bug is fixed\nreplay    {command}\n");
-        if env.wants_details {
+        if wants_details {
             return format!("{summary}{}\n{end}", self.details(env));
         }
         let Finding { scenario, seed, .. } = &self.finding;

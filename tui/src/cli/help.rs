@@ -2,12 +2,14 @@
 //! written for `seedbed`, but a program that calls [`main_with`](super::main_with) is started by
 //! another command.
 
+use std::ffi::OsString;
+
 use clap::builder::StyledStr;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{ArgMatches, Command, CommandFactory};
+use clap::{Command, CommandFactory, FromArgMatches};
 use seedbed_report::PROGRAM;
 
-use super::arguments::Arguments;
+use super::command::CommandLine;
 use super::query;
 
 /// The commands by purpose.
@@ -27,27 +29,25 @@ const BEFORE_COMMAND: [&str; 4] = ["\n  ", "&& ", "| ", "`"];
 /// The column at which the top-level help describes its examples.
 const DESCRIPTION_COLUMN: usize = 33;
 
-/// Parses the command line. A request for help is returned as an error, as clap does.
-pub(super) fn parse_arguments(program: &str) -> Result<ArgMatches, clap::Error> {
-    parse(program, Vec::from_iter(std::env::args_os()))
-}
-
-/// Parses a command line, whose first word is the program.
+/// Parses a command line, whose first word is the program. A request for help is returned as an
+/// error, as clap does.
 pub(super) fn parse(
     program: &str,
-    mut arguments: Vec<std::ffi::OsString>,
-) -> Result<ArgMatches, clap::Error> {
-    let command = grouped(Arguments::command());
+    words: impl IntoIterator<Item = OsString>,
+) -> Result<CommandLine, clap::Error> {
+    let command = grouped(CommandLine::command());
     let command = match program {
         PROGRAM => command,
         program => for_program(command, program),
     };
-    if arguments.get(1).is_some_and(|it| it == query::NAME) {
-        arguments = arguments.into_iter().map(query::protect_comment).collect();
+    let mut words = Vec::from_iter(words);
+    if words.get(1).is_some_and(|word| word == "query") {
+        words = words.into_iter().map(query::protect_comment).collect();
     }
-    command
-        .try_get_matches_from(arguments)
-        .map_err(|it| pointing_to_the_catalog(it, program))
+    let matches = command
+        .try_get_matches_from(words)
+        .map_err(|error| pointing_to_the_catalog(error, program))?;
+    CommandLine::from_arg_matches(&matches)
 }
 
 /// Adds a tip to the error for a missing scenario.
@@ -130,9 +130,9 @@ mod tests {
 
     #[test]
     fn the_overview_has_one_short_line_for_each_command() {
-        let help = grouped(Arguments::command()).render_help().to_string();
+        let help = grouped(CommandLine::command()).render_help().to_string();
         let (overview, _) = help.split_once("\nOptions:").unwrap();
-        for command in Arguments::command().get_subcommands() {
+        for command in CommandLine::command().get_subcommands() {
             let start = format!("  {} ", command.get_name());
             let lines: Vec<_> = overview
                 .lines()
@@ -148,7 +148,7 @@ mod tests {
     #[test]
     fn every_command_and_argument_has_a_description() {
         let is_written = |text: Option<&StyledStr>| text.is_some_and(|it| it.to_string().len() > 5);
-        for command in tree(&Arguments::command()) {
+        for command in tree(&CommandLine::command()) {
             let name = command.get_name();
             assert!(is_written(command.get_about()), "{name}");
             for argument in command.get_arguments() {
@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     fn an_option_takes_the_same_kind_of_value_in_every_command() {
-        let mut root = Arguments::command();
+        let mut root = CommandLine::command();
         root.build();
         let mut kinds: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
         for argument in tree(&root).into_iter().flat_map(Command::get_arguments) {

@@ -2,6 +2,7 @@
 
 use std::io::{self, IsTerminal};
 
+use clap::Args;
 use serde::Serialize;
 
 use super::Environment;
@@ -9,6 +10,18 @@ use super::arguments::Format;
 use super::exit::Exit;
 use super::output::print_as;
 use seedbed_lab::model::{Catalog, Entry};
+
+const EXAMPLES: &str = "Examples:
+  seedbed list
+  seedbed list --format json";
+
+#[derive(Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct Options {
+    /// The output format
+    #[arg(long, value_enum, default_value_t)]
+    format: Format,
+}
 
 /// The version of the list's JSON format.
 const SCHEMA: u32 = 1;
@@ -20,9 +33,9 @@ struct List {
     scenarios: Vec<Entry>,
 }
 
-pub(super) fn list(env: &Environment, format: Format) -> anyhow::Result<Exit> {
+pub(super) fn list(env: &Environment, options: &Options) -> anyhow::Result<Exit> {
     let scenarios = Catalog::load().entries;
-    let text = match format {
+    let text = match options.format {
         Format::Text if io::stdout().is_terminal() => under_headings(env, &scenarios),
         Format::Text => one_per_line(&scenarios),
         Format::Json => {
@@ -33,7 +46,7 @@ pub(super) fn list(env: &Environment, format: Format) -> anyhow::Result<Exit> {
             serde_json::to_string(&list)? + "\n"
         }
     };
-    print_as(format, &text)?;
+    print_as(options.format, &text)?;
     Ok(Exit::Done)
 }
 

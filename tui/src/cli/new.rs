@@ -2,20 +2,23 @@
 
 use std::path::PathBuf;
 
+use clap::Args;
 use clap::builder::PossibleValuesParser;
-use clap::{ArgMatches, Args, Command, FromArgMatches};
 use seedbed_model::file::{server_starter_names, starter, starter_names};
 
 use super::exit::Exit;
 use super::output::{OutputFile, print_file};
 
-pub(super) const NAME: &str = "new";
+const EXAMPLES: &str = "Examples:
+  seedbed new services --out shop.toml
+  seedbed new patroni";
 
 /// The one kind that is a program and not a scenario.
 const ADAPTER: &str = "adapter";
 
 #[derive(Args)]
-struct Options {
+#[command(after_help = EXAMPLES)]
+pub(super) struct Options {
     /// A protocol, the model of a real system, real servers, or an adapter for them in Python
     #[arg(value_name = "KIND", value_parser = PossibleValuesParser::new([starter_names(), server_starter_names(), vec![ADAPTER]].concat()))]
     kind: String,
@@ -27,21 +30,14 @@ struct Options {
     force: bool,
 }
 
-pub(super) fn command() -> Command {
-    Options::augment_args(Command::new(NAME))
-        .about("Write a short, commented scenario to start from")
-        .after_help("Examples:\n  seedbed new services --out shop.toml\n  seedbed new patroni")
-}
-
-pub(super) fn new(matches: &ArgMatches) -> anyhow::Result<Exit> {
-    let options = Options::from_arg_matches(matches)?;
+pub(super) fn new(options: &Options) -> anyhow::Result<Exit> {
     let text = match &*options.kind {
         ADAPTER => include_str!("adapter.py").to_owned(),
         kind => starter(kind).expect("the kind was checked"),
     };
-    match options.out {
+    match &options.out {
         Some(path) => {
-            OutputFile::new(&path, options.force)?.write(|out| out.write_all(text.as_bytes()))?;
+            OutputFile::new(path, options.force)?.write(|out| out.write_all(text.as_bytes()))?;
         }
         None => print_file(&text)?,
     }

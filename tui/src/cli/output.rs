@@ -20,7 +20,7 @@ use super::draft::Draft;
 ///
 /// # Errors
 /// Returns an error if the write fails for another reason than a closed pipe.
-pub fn print(text: &str) -> anyhow::Result<()> {
+pub(super) fn print(text: &str) -> anyhow::Result<()> {
     print_exactly(&visible::text(text))
 }
 
@@ -28,7 +28,7 @@ pub fn print(text: &str) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// Returns the same errors as [`print()`].
-pub fn print_as(format: Format, answer: &str) -> anyhow::Result<()> {
+pub(super) fn print_as(format: Format, answer: &str) -> anyhow::Result<()> {
     match format {
         Format::Text => print(answer),
         Format::Json => print_file(answer),
@@ -39,7 +39,7 @@ pub fn print_as(format: Format, answer: &str) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// Returns the same errors as [`print()`].
-pub fn print_file(text: &str) -> anyhow::Result<()> {
+pub(super) fn print_file(text: &str) -> anyhow::Result<()> {
     Ok(unless_closed(
         DataOutput::stdout().write_lines(text.as_bytes()),
     )?)
@@ -74,7 +74,7 @@ impl DataOutput {
 }
 
 /// Prints an informational message to standard error. Write errors are ignored.
-pub fn tell(text: &str) {
+pub(super) fn tell(text: &str) {
     let _ = writeln!(io::stderr(), "{}", visible::text(text));
 }
 
@@ -82,7 +82,7 @@ pub fn tell(text: &str) {
 ///
 /// # Errors
 /// Returns the same errors as [`print()`].
-pub fn print_exactly(text: &str) -> anyhow::Result<()> {
+pub(super) fn print_exactly(text: &str) -> anyhow::Result<()> {
     let mut stdout = io::stdout().lock();
     let written = stdout.write_all(text.as_bytes());
     Ok(unless_closed(written.and_then(|()| stdout.flush()))?)
@@ -98,7 +98,7 @@ pub(super) fn unless_closed(written: io::Result<()>) -> io::Result<()> {
 
 /// Returns the width at which to wrap standard output. This is the terminal's width or, for pipes
 /// and files, a fixed width so that the output is always the same.
-pub fn width() -> usize {
+pub(super) fn width() -> usize {
     match io::stdout().is_terminal().then(crossterm::terminal::size) {
         Some(Ok((columns, _))) if columns > 0 => usize::from(columns),
         _ => report::WIDTH_DEFAULT,
@@ -106,7 +106,7 @@ pub fn width() -> usize {
 }
 
 /// Returns whether an error was caused solely by the reader closing the pipe.
-pub fn is_closed_pipe(error: &anyhow::Error) -> bool {
+pub(super) fn is_closed_pipe(error: &anyhow::Error) -> bool {
     let closed = |cause: &io::Error| cause.kind() == io::ErrorKind::BrokenPipe;
     error
         .chain()
@@ -116,7 +116,7 @@ pub fn is_closed_pipe(error: &anyhow::Error) -> bool {
 
 /// A file to be written.
 #[derive(Debug)]
-pub struct OutputFile {
+pub(super) struct OutputFile {
     path: PathBuf,
     replace: bool,
     /// Whether the path is a device or a pipe, which cannot be replaced by a rename.
@@ -127,11 +127,16 @@ pub struct OutputFile {
 }
 
 impl OutputFile {
+    /// Like [`new`](Self::new), for an option that may be absent.
+    pub(super) fn if_named(path: Option<&Path>, force: bool) -> anyhow::Result<Option<Self>> {
+        path.map(|path| Self::new(path, force)).transpose()
+    }
+
     /// Checks that the file may be written, so that problems are reported before any work is done.
     ///
     /// # Errors
     /// Returns an error if the file exists and `force` is false, or if its folder does not exist.
-    pub fn new(path: &Path, force: bool) -> anyhow::Result<Self> {
+    pub(super) fn new(path: &Path, force: bool) -> anyhow::Result<Self> {
         // Follow symbolic links, so that the target is written rather than the link.
         let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         let special = match fs::metadata(&path) {
@@ -178,7 +183,7 @@ impl OutputFile {
     /// # Errors
     /// Returns an error if the file cannot be written. In that case, nothing new appears under its
     /// name.
-    pub fn write(
+    pub(super) fn write(
         &self,
         write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> anyhow::Result<()> {

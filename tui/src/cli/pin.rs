@@ -6,14 +6,15 @@ use seedbed_report::shell_word;
 use seedbed_session::Keep;
 use seedbed_sim::Seed;
 
+use super::arguments::SeedArgs;
 use super::exit::Exit;
 use super::output::{OutputFile, print};
-use super::source::{self, Source};
+use super::source::Source;
 use super::{Environment, finding};
 use crate::crash;
 
-/// Pins the run of a file at the `given` seed, or at the file's own.
-pub(super) fn pin(env: &Environment, source: &Source, given: Option<u64>) -> anyhow::Result<Exit> {
+/// Pins the run of a file at the given seed, or at the file's own.
+pub(super) fn pin(env: &Environment, source: &Source, seed: SeedArgs) -> anyhow::Result<Exit> {
     let (name, program) = (source.name(), env.program());
     let Source::File(path) = source else {
         bail!("--pin changes a file; make one with `{program} show {name} > my.toml`");
@@ -22,7 +23,7 @@ pub(super) fn pin(env: &Environment, source: &Source, given: Option<u64>) -> any
         bail!("--pin changes a file, and {name} is none");
     }
     let (text, scenario) = env.read(source)?;
-    let seed = source::seed(given, &text);
+    let seed = seed.or_of_file(&text);
     crash::watch(&name, seed);
     if finding::is_irregular(&scenario, seed) {
         bail!("a run that does not repeat cannot be pinned");

@@ -2,7 +2,6 @@
 //! return the latest write. The model is in [`seedbed_tools::prediction`]. This module adds the
 //! threads and the file handling.
 
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
@@ -14,14 +13,13 @@ use seedbed_tools::prediction::{
     Report, Sites, Tally, WRITES_MAX,
 };
 
-use super::arguments::{self, Format};
+use super::arguments::{Format, JobsArgs, SeedArgs, described};
 use super::draw::PictureFile;
 use super::exit::Exit;
 use super::output::{print_as, tell};
 use super::{progress, workers};
 
-/// Usage examples for the help text.
-pub(super) const EXAMPLES: &str = "Examples:
+const EXAMPLES: &str = "Examples:
   seedbed predict --n 3 --all --write-latency '{ distribution = \"exponential\", mean = \"5ms\" }'
   seedbed predict --n 3 --r 1 --w 1 --write-latency \"@writes.txt\" --read-latency \"@reads.txt\"
   seedbed predict --n 5 --r 2 --w 2 --write-latency 5ms --ack-latency 1ms --format json
@@ -33,33 +31,34 @@ latencies: a list, the output of ping, a latency log of fio, or the percentiles 
 A list has one latency per line, in milliseconds unless the line or a heading such as latency_us
 names another unit. PowerShell needs the quotes around @FILE.";
 
-/// The options of `seedbed predict`.
-#[derive(Args, Debug)]
-pub struct Options {
+#[derive(Args)]
+#[command(mut_args = described("jobs", workers::help("The number of threads")))]
+#[command(after_help = EXAMPLES)]
+pub(super) struct Options {
     /// The number of replicas that store each key
     #[arg(long, value_name = "N")]
-    pub n: usize,
+    n: usize,
     /// The number of replicas that a read waits for
     #[arg(long, value_name = "R", required_unless_present = "all")]
-    pub r: Option<usize>,
+    r: Option<usize>,
     /// The number of replicas that a write waits for
     #[arg(long, value_name = "W", required_unless_present = "all")]
-    pub w: Option<usize>,
+    w: Option<usize>,
     /// Compare every r and w
     #[arg(long, conflicts_with_all = ["r", "w"])]
-    pub all: bool,
+    all: bool,
     /// The time for a write to reach a replica and become readable there
     #[arg(long, value_name = "DIST")]
-    pub write_latency: String,
+    write_latency: String,
     /// The time for a write's acknowledgement to return [default: the write latency]
     #[arg(long, value_name = "DIST")]
-    pub ack_latency: Option<String>,
+    ack_latency: Option<String>,
     /// The time for a read to reach a replica [default: the write latency]
     #[arg(long, value_name = "DIST")]
-    pub read_latency: Option<String>,
+    read_latency: Option<String>,
     /// The time for a read's response to return [default: the write latency]
     #[arg(long, value_name = "DIST")]
-    pub response_latency: Option<String>,
+    response_latency: Option<String>,
     /// The number of replicas in each site, such as 2,1 [default: all in one site]
     #[arg(
         long,
@@ -67,10 +66,10 @@ pub struct Options {
         value_delimiter = ',',
         requires = "between_sites"
     )]
-    pub sites: Vec<usize>,
+    sites: Vec<usize>,
     /// The extra latency of a message between sites
     #[arg(long, value_name = "TIME", requires = "sites", value_parser = seedbed_lab::text::parse_span)]
-    pub between_sites: Option<Span>,
+    between_sites: Option<Span>,
     /// Also measure a simulated leaderless cluster, with this many writes for each r and w
     #[arg(
         long,
@@ -80,25 +79,24 @@ pub struct Options {
         default_missing_value = "10000",
         value_parser = clap::value_parser!(u64).range(1..=WRITES_MAX)
     )]
-    pub simulate: Option<u64>,
+    simulate: Option<u64>,
     /// The number of writes and reads to sample
     #[arg(long, value_name = "N", default_value_t = 1_000_000)]
-    pub samples: u64,
+    samples: u64,
     /// The seed to use
     #[command(flatten)]
-    pub seed: arguments::Seed,
-    /// The number of threads
-    #[arg(long, value_name = "N", help = workers::help("The number of threads"))]
-    pub jobs: Option<NonZeroUsize>,
+    seed: SeedArgs,
+    #[command(flatten)]
+    jobs: JobsArgs,
     /// The output format
     #[arg(long, value_enum, default_value_t)]
-    pub format: Format,
+    format: Format,
     /// Plot the fraction of stale reads to this file, as PNG if its name ends in .png
     #[arg(long, value_name = "FILE")]
-    pub svg: Option<PathBuf>,
+    svg: Option<PathBuf>,
     /// Replace the picture if it exists
     #[arg(long, requires = "svg")]
-    pub force: bool,
+    force: bool,
 }
 
 /// Runs the prediction and prints the results.
@@ -112,13 +110,13 @@ pub(super) fn predict(options: &Options) -> anyhow::Result<Exit> {
         quorums,
         latencies(options)?,
         options.samples,
-        Seed(options.seed.seed),
+        Seed(options.seed.or_default()),
     )?;
     let model = match options.between_sites {
         Some(between) => model.across(Sites::new(options.n, options.sites.clone(), between)?),
         None => model,
     };
-    let jobs = workers::count(options.jobs);
+    let jobs = options.jobs.count();
     let mut report = simulate(&model, jobs)?;
     if let Some(writes) = options.simulate {
         measure(&mut report, writes, jobs)?;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, anyhow, bail};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::{Arg, ArgGroup, ArgMatches, Args, Command, FromArgMatches};
+use clap::{ArgGroup, Args};
 use seedbed_model::file::Scenario;
 use seedbed_programs::{Problem, Program, Record, Records, Tier, native};
 use seedbed_report::{NarratedReport, shell_word};
@@ -22,18 +22,12 @@ use super::{Environment, input};
 /// The name of the record that `seedbed test` saves beside its scenario file.
 pub(super) const RECORD_FILE: &str = "record.jsonl";
 
-/// The commands that need only one run, and so can replay a record.
-const REPLAYING: [&str; 4] = ["run", "explore", "picture", "draw"];
-/// The commands that need the program itself.
-const SEARCHING: [&str; 3] = ["sweep", "shrink", "compare"];
-
 pub(super) const HEADING: &str = "Outside program";
 
-// The program that the nodes run. These options are added to finished commands, so a doc comment
-// here would replace the description of each command.
+/// The options that name the program that the nodes run.
 #[derive(Args, Clone, Debug, Default)]
-#[command(group = program_group())]
-pub(super) struct ProgramOptions {
+#[command(group = ArgGroup::new("program").multiple(true))]
+pub(super) struct ProgramArgs {
     /// The program that each node runs. It is not sandboxed
     #[arg(long, value_name = "PROGRAM", group = "program", help_heading = HEADING)]
     pub(super) bin: Option<PathBuf>,
@@ -51,22 +45,66 @@ pub(super) struct ProgramOptions {
     pub(super) tier: Option<Tier>,
 }
 
-impl ProgramOptions {
+/// The options of a command that needs only one run, and so can replay a record.
+#[derive(Args, Debug, Default)]
+pub(super) struct ReplayArgs {
+    #[command(flatten)]
+    program: ProgramArgs,
+    /// Replay this record instead of running a program [default: record.jsonl beside the scenario]
+    #[arg(long, value_name = "FILE.jsonl", conflicts_with = "program", help_heading = HEADING)]
+    record: Option<PathBuf>,
+}
+
+/// What a command needs from the outside program of its scenario.
+pub(super) struct Request<'a> {
+    program: &'a ProgramArgs,
+    /// The command's options, if it can replay a record.
+    replay: Option<&'a ReplayArgs>,
+    compares_runs: bool,
+    shrinks: bool,
+}
+
+/// The state of a command that runs a scenario.
+pub(super) struct Invocation {
+    can_replay: bool,
+    has_program: bool,
+    record: Option<PathBuf>,
+}
+
+impl ProgramArgs {
+    pub(super) fn request(&self) -> Request<'_> {
+        Request {
+            program: self,
+            replay: None,
+            compares_runs: false,
+            shrinks: false,
+        }
+    }
+
     fn is_given(&self) -> bool {
         self.bin.is_some() || !self.servers.is_empty()
     }
 }
 
-/// Returns the group of the options that name a program.
-pub(super) fn program_group() -> ArgGroup {
-    ArgGroup::new("program").multiple(true)
+impl ReplayArgs {
+    pub(super) fn request(&self) -> Request<'_> {
+        Request {
+            replay: Some(self),
+            ..self.program.request()
+        }
+    }
 }
 
-/// The state of a command that runs a scenario.
-pub(super) struct Invocation {
-    name: String,
-    has_program: bool,
-    record: Option<PathBuf>,
+impl Request<'_> {
+    pub(super) fn comparing(mut self, compares_runs: bool) -> Self {
+        self.compares_runs = compares_runs;
+        self
+    }
+
+    pub(super) fn shrinking(mut self) -> Self {
+        self.shrinks = true;
+        self
+    }
 }
 
 fn tier_parser() -> impl TypedValueParser<Value = Tier> {
@@ -76,62 +114,38 @@ fn tier_parser() -> impl TypedValueParser<Value = Tier> {
     })
 }
 
-fn record_argument() -> Arg {
-    Arg::new("record")
-        .long("record")
-        .value_name("FILE.jsonl")
-        .value_parser(clap::value_parser!(PathBuf))
-        .conflicts_with("program")
-        .help("Replay this record instead of running a program [default: record.jsonl beside the scenario]")
-        .help_heading(HEADING)
-}
-
-/// Returns the options that may also precede the subcommand. Printed commands put them there.
-pub(super) fn leading_arguments() -> Vec<Arg> {
-    let command = ProgramOptions::augment_args(Command::new(""));
-    let arguments = command.get_arguments().cloned().chain([record_argument()]);
-    arguments.map(|it| it.hide(true)).collect()
-}
-
-/// Adds the options to a subcommand, if it runs a scenario.
-pub(super) fn add_options(command: Command) -> Command {
-    if REPLAYING.contains(&command.get_name()) {
-        ProgramOptions::augment_args(command).arg(record_argument())
-    } else if SEARCHING.contains(&command.get_name()) {
-        ProgramOptions::augment_args(command)
-    } else {
-        command
-    }
-}
-
-/// Reads the options of the command line, and checks that the program can be started.
-pub(super) fn configure(env: &mut Environment, root: &ArgMatches) -> anyhow::Result<()> {
-    let record = |it: &ArgMatches| it.try_get_one::<PathBuf>("record").ok()?.cloned();
-    let leading = ProgramOptions::from_arg_matches(root)?;
-    let runs_scenario = |name: &str| REPLAYING.contains(&name) || SEARCHING.contains(&name);
-    let Some((name, matches)) = root.subcommand().filter(|(name, _)| runs_scenario(name)) else {
-        if leading.is_given() || record(root).is_some() {
+/// Applies the options of a command and the `leading` ones before it, and checks that the program
+/// can be started. A command that runs no scenario has no request.
+pub(super) fn configure(
+    env: &mut Environment,
+    leading: &ReplayArgs,
+    request: Option<Request<'_>>,
+) -> anyhow::Result<()> {
+    let Some(request) = request else {
+        if leading.program.is_given() || leading.record.is_some() {
             bail!("--bin and --record belong after a command that runs a program, such as `test`");
         }
         return Ok(());
     };
-    let own = ProgramOptions::from_arg_matches(matches)?;
-    let options = if own.is_given() { own } else { leading };
+    let options = if request.program.is_given() {
+        request.program
+    } else {
+        &leading.program
+    };
     // A second run must not copy the first if the two are compared.
-    let is_comparison =
-        name == "compare" || matches!(matches.try_get_one("check_determinism"), Ok(Some(true)));
-    let records = if is_comparison {
+    let records = if request.compares_runs {
         Records::isolated
     } else {
         Records::running
     };
-    if options.is_given() && supply(env, &options, records)? == Tier::Recorded && name == "shrink" {
+    if options.is_given() && supply(env, options, records)? == Tier::Recorded && request.shrinks {
         bail!("shrinking needs the exact tier, because it must repeat runs");
     }
+    let record = request.replay.and_then(|replay| replay.record.as_ref());
     env.invocation = Some(Invocation {
-        name: name.to_owned(),
+        can_replay: request.replay.is_some(),
         has_program: options.is_given(),
-        record: record(matches).or_else(|| record(root)),
+        record: record.or(leading.record.as_ref()).cloned(),
     });
     Ok(())
 }
@@ -139,7 +153,7 @@ pub(super) fn configure(env: &mut Environment, root: &ArgMatches) -> anyhow::Res
 /// Makes the program available to all scenarios, and returns its tier.
 pub(super) fn supply(
     env: &Environment,
-    options: &ProgramOptions,
+    options: &ProgramArgs,
     records: fn(Arc<dyn Program>) -> Records,
 ) -> anyhow::Result<Tier> {
     let variables = options
@@ -227,7 +241,7 @@ pub(super) fn provide_for(
     }
     let beside = Some(Path::new(&name).with_file_name(RECORD_FILE)).filter(|it| it.is_file());
     let path = invocation.record.clone().or(beside);
-    let Some(path) = path.filter(|_| REPLAYING.contains(&&*invocation.name)) else {
+    let Some(path) = path.filter(|_| invocation.can_replay) else {
         let options = match &protocol.server_programs()[..] {
             [] => "--bin PROGRAM".to_owned(),
             names => Vec::from_iter(

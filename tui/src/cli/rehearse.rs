@@ -1,31 +1,27 @@
-//! The `seedbed rehearse` command, which adds files and threads to
-//! [`seedbed_tools::rehearsal`], and `show --plain`.
+//! The `seedbed rehearse` command, which adds files and threads to [`seedbed_tools::rehearsal`].
 
 use std::io::{self, IsTerminal, Write};
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use anyhow::{Context, Error, anyhow, bail};
 use clap::builder::PossibleValuesParser;
-use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
+use clap::{Args, value_parser};
 use seedbed_explain::sweep::Seeds;
 use seedbed_model::catalog;
-use seedbed_model::file::{self, edit};
+use seedbed_model::file::edit;
 use seedbed_profiles::Profile;
 use seedbed_report::shell_word;
 use seedbed_sim::Span;
 use seedbed_tools::compare::SEEDS_MAX;
 use seedbed_tools::rehearsal::{self, Members, Rehearsal, RehearsalError};
 
-use super::arguments::Format;
+use super::arguments::{Format, JobsArgs, SettingArgs, described};
 use super::environment::read_unquoted;
 use super::exit::Exit;
 use super::output::{self, print_as, print_file};
 use super::source::Source;
 use super::{Environment, explore, progress, workers};
 use seedbed_lab::text::parse_span;
-
-pub(super) const NAME: &str = "rehearse";
 
 const EXAMPLES: &str = "Examples:
   seedbed rehearse redis.conf sentinel.conf
@@ -35,37 +31,35 @@ const EXAMPLES: &str = "Examples:
 
 From a scenario, only the cluster and the network are used.";
 
-/// The options that determine the scenarios, which a printed command repeats.
-const REPEATED: [&str; 6] = ["like", "set", "ignore", "delay", "rate", "lasts"];
-
 #[derive(Args)]
-struct Options {
+#[command(after_help = EXAMPLES)]
+#[command(mut_args = described("set", "Change a setting, such as config.ttl=20 or replicas=5; can be repeated"))]
+pub(super) struct Options {
     /// The system's configuration files, or one scenario
     #[arg(value_name = "FILE", required_unless_present = "like")]
     files: Vec<String>,
     /// The system, if the files do not show it; without files, its defaults are used
     #[arg(long, value_name = "SYSTEM", value_parser = PossibleValuesParser::new(Profile::names()))]
     like: Option<String>,
-    /// Change a setting, such as config.ttl=20 or replicas=5; can be repeated
-    #[arg(long, value_name = "SETTING=VALUE")]
-    set: Vec<String>,
+    #[command(flatten)]
+    settings: SettingArgs,
     /// Assume that these settings, which are not modelled, do not matter
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     ignore: Vec<String>,
     /// The one-way delay of each link [default: the scenario's, or 1ms]
-    #[arg(long, value_name = "TIME", value_parser = parse_span)]
-    delay: Option<Span>,
+    #[arg(long, value_name = "TIME", value_parser = Time::parse)]
+    delay: Option<Time>,
     /// The most operations per second of each client [default: 10]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=1_000))]
     rate: Option<u64>,
     /// How long each failure lasts [default: long enough for a failover]
-    #[arg(long, value_name = "TIME", value_parser = parse_span)]
-    lasts: Option<Span>,
+    #[arg(long, value_name = "TIME", value_parser = Time::parse)]
+    lasts: Option<Time>,
     /// The range of seeds, including A and excluding B
     #[arg(long, value_name = "A..B", default_value = "1..9")]
     seeds: Seeds,
-    #[arg(long, value_name = "N", help = workers::help("The number of parallel runs"))]
-    jobs: Option<NonZeroUsize>,
+    #[command(flatten)]
+    jobs: JobsArgs,
     /// Print the scenario of one failure instead, such as leader-isolated or follower-lost:NAME
     #[arg(long, value_name = "FAILURE")]
     show: Option<String>,
@@ -80,31 +74,22 @@ struct Options {
     format: Format,
 }
 
-pub(super) fn command() -> Command {
-    Options::augment_args(Command::new(NAME))
-        .about("Show what the usual failures cost a cluster with your settings")
-        .after_help(EXAMPLES)
+/// A time, with the spelling that a printed command repeats.
+#[derive(Clone)]
+struct Time {
+    span: Span,
+    text: String,
 }
 
-/// Adds `--plain` to the `show` command. The public type of the commands can't take another field.
-pub(super) fn add_options(command: Command) -> Command {
-    if command.get_name() != "show" {
-        return command;
+impl Time {
+    fn parse(text: &str) -> Result<Self, String> {
+        let (span, text) = (parse_span(text)?, text.to_owned());
+        Ok(Self { span, text })
     }
-    let plain = Arg::new("plain").long("plain").action(ArgAction::SetTrue);
-    command.arg(plain.help("Print the plain settings that `like` and `config` stand for"))
 }
 
-/// Returns the `text` of a scenario with plain settings only.
-pub(super) fn plain(env: &Environment, source: &Source, text: &str) -> anyhow::Result<String> {
-    let protocols = env.protocols_for(source);
-    let scenario = file::parse_among(protocols, &source.name(), text)?;
-    Ok(file::write_plain(protocols, text, &scenario))
-}
-
-pub(super) fn rehearse(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
-    let options = Options::from_arg_matches(matches)?;
-    let rehearsal = prepare(env, &options)?;
+pub(super) fn rehearse(env: &Environment, options: &Options) -> anyhow::Result<Exit> {
+    let rehearsal = prepare(env, options)?;
     if let Some(failure) = options.show.as_ref().or(options.open.as_ref()) {
         let text = rehearsal.scenario(failure).map_err(|why| {
             let names = rehearsal.case_names();
@@ -128,16 +113,12 @@ pub(super) fn rehearse(env: &Environment, matches: &ArgMatches) -> anyhow::Resul
     }
     let count = rehearsal.run_count(seeds);
     let bar = progress::bar(count as u64, 0);
-    let figures = workers::all(count, workers::count(options.jobs), |index| {
+    let figures = workers::all(count, options.jobs.count(), |index| {
         bar.inc(1);
         rehearsal.run(seeds, index)
     });
     bar.finish_and_clear();
-    let findings = rehearsal.findings(
-        seeds,
-        &figures?,
-        &repeated_command(env, &options.files, matches),
-    );
+    let findings = rehearsal.findings(seeds, &figures?, &repeated_command(env, options));
     let answer = match options.format {
         Format::Text => findings.to_text(output::width()),
         Format::Json => findings.to_json() + "\n",
@@ -171,7 +152,11 @@ fn prepare(env: &Environment, options: &Options) -> anyhow::Result<Rehearsal> {
                 ))
             };
             let files = files.iter().map(read).collect::<Result<Vec<_>, _>>()?;
-            let names = options.set.iter().filter_map(|it| it.split('=').next());
+            let names = options
+                .settings
+                .set
+                .iter()
+                .filter_map(|it| it.split('=').next());
             if !names
                 .map(str::trim)
                 .any(|it| matches!(it, "replicas" | "cluster.replicas"))
@@ -184,15 +169,14 @@ fn prepare(env: &Environment, options: &Options) -> anyhow::Result<Rehearsal> {
             )
         }
     };
-    if options
-        .lasts
-        .is_some_and(|it| it == Span::ZERO || it > Span::from_secs(3_600))
-    {
+    let lasts = options.lasts.as_ref().map(|time| time.span);
+    if lasts.is_some_and(|it| it == Span::ZERO || it > Span::from_secs(3_600)) {
         bail!("--lasts is out of range; expected more than zero and at most an hour");
     }
     let delay = options
         .delay
-        .map(|it| format!("network.delay={}ms", it.as_millis_f64()));
+        .as_ref()
+        .map(|time| format!("network.delay={}ms", time.span.as_millis_f64()));
     let ignored = options
         .ignore
         .iter()
@@ -201,12 +185,12 @@ fn prepare(env: &Environment, options: &Options) -> anyhow::Result<Rehearsal> {
         delay
             .into_iter()
             .chain(ignored)
-            .chain(options.set.iter().cloned()),
+            .chain(options.settings.set.iter().cloned()),
     );
     let (protocols, name) = (env.protocols_for(&source), source.name());
     let (text, _) = edit::apply_among(protocols, &name, &text, &settings)?;
     let pause = Span::from_micros(1_000_000 / options.rate.unwrap_or(10));
-    let rehearsal = Rehearsal::new(protocols, &name, &text, pause, options.lasts);
+    let rehearsal = Rehearsal::new(protocols, &name, &text, pause, lasts);
     (rehearsal.map(|it| it.with_members(members))).map_err(|error| match error {
         RehearsalError::Invalid(errors) => errors.into(),
         other => other.into(),
@@ -228,17 +212,41 @@ fn open(env: &Environment, failure: &str, text: &str, seed: Option<u64>) -> anyh
         .suffix(".toml")
         .tempfile()?;
     file.write_all(text.as_bytes())?;
-    let path = file.keep()?.1.display().to_string();
-    explore::explore(env, &path, seed, &explore::Options::default())
+    let mut options = explore::Options::default();
+    options.run.scenario.name = file.keep()?.1.display().to_string();
+    options.run.seed.given = seed;
+    explore::explore(env, &options)
 }
 
-fn repeated_command(env: &Environment, files: &[String], matches: &ArgMatches) -> String {
-    let mut command = format!("{} {NAME}", env.program());
-    command.extend(files.iter().map(|it| format!(" {}", shell_word(it))));
-    for option in REPEATED {
-        let values = matches.get_raw(option).into_iter().flatten();
-        command
-            .extend(values.map(|it| format!(" --{option} {}", shell_word(&it.to_string_lossy()))));
-    }
+/// Returns the command with the options that determine the scenarios.
+fn repeated_command(env: &Environment, options: &Options) -> String {
+    let mut command = format!("{} rehearse", env.program());
+    command.extend(
+        options
+            .files
+            .iter()
+            .map(|file| format!(" {}", shell_word(file))),
+    );
+    let mut add =
+        |option: &str, value: &str| command += &format!(" --{option} {}", shell_word(value));
+    options.like.iter().for_each(|system| add("like", system));
+    options
+        .settings
+        .set
+        .iter()
+        .for_each(|setting| add("set", setting));
+    options.ignore.iter().for_each(|name| add("ignore", name));
+    options
+        .delay
+        .iter()
+        .for_each(|time| add("delay", &time.text));
+    options
+        .rate
+        .iter()
+        .for_each(|rate| add("rate", &rate.to_string()));
+    options
+        .lasts
+        .iter()
+        .for_each(|time| add("lasts", &time.text));
     command
 }

@@ -11,11 +11,11 @@ use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 
 use super::Environment;
-use super::arguments::{Format, ReportLayout};
+use super::arguments::Format;
 use super::exit::Exit;
 use super::output::{self, print_as};
 use super::source::Source;
-use super::{finding, program};
+use super::{finding, program, run};
 use seedbed_lab::text::explore_command_for;
 
 /// A scenario with the command-line settings applied.
@@ -64,12 +64,11 @@ impl Configured {
     /// runs the original scenario for comparison.
     pub(super) fn print(
         &self,
-        env: &Environment,
         finished: &dyn Session,
         mut report: NarratedReport,
-        format: Format,
-        layout: ReportLayout,
+        options: &run::Options,
     ) -> anyhow::Result<Exit> {
+        let (format, layout) = (options.format, options.layout);
         let seed = report.seed;
         let open = || {
             session::open(
@@ -99,7 +98,9 @@ impl Configured {
         warnings.splice(..0, self.warnings.iter().cloned());
         let width = layout.width.unwrap_or_else(output::width);
         Settings::of(&self.name, &self.scenario, &self.settings).apply_to(&mut report.report);
-        let exit = Exit::from(report.status()).strictly(env, report.conclusion());
+        let exit = options
+            .strict
+            .apply(report.status().into(), report.conclusion());
         let text = if let Some(original) = &self.original {
             let mut unchanged =
                 session::open(&self.name, original.clone(), Seed(seed), Keep::Digest);

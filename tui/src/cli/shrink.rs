@@ -1,7 +1,6 @@
 //! The `seedbed shrink` command, which uses all processors to search for the smallest scenario. If
 //! it is stopped early, it keeps the smallest scenario found so far.
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,71 +16,80 @@ use seedbed_programs::RecordCache;
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
 
-use super::arguments::Format;
+use super::arguments::{Format, JobsArgs, RunArgs};
 use super::exit::Exit;
 use super::finding;
 use super::output::{OutputFile, print_as};
-use super::source::{self};
-use super::workers::{self, Many};
+use super::program::ProgramArgs;
+use super::workers::Many;
 use super::{Environment, progress};
 use crate::crash;
 
-/// The options of `seedbed shrink`.
-#[derive(Args, Debug)]
-pub struct Options {
+const EXAMPLES: &str = "Examples:
+  seedbed shrink lag/generated-load
+  seedbed shrink my.toml --seed 7 --keep durability --out small.toml
+  seedbed shrink my.toml --seed 7 --regression --out tests/lost-write.toml
+  seedbed shrink my.toml --seconds 60 --out small.toml
+  seedbed run small.toml";
+
+#[derive(Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct Options {
+    #[command(flatten)]
+    run: RunArgs,
+    #[command(flatten)]
+    search: ShrinkArgs,
+    /// Write the shrunk scenario to this file
+    #[arg(long, value_name = "FILE.toml")]
+    out: Option<PathBuf>,
+    /// Replace the file if it exists
+    #[arg(long)]
+    force: bool,
+    /// The output format
+    #[arg(long, value_enum, default_value_t)]
+    format: Format,
+    #[command(flatten)]
+    pub(super) program: ProgramArgs,
+}
+
+/// The options of the search itself.
+#[derive(Args)]
+pub(super) struct ShrinkArgs {
     /// The check that must stay violated [default: that of the first unmet expectation, or else the
     /// first violated check; with --regression, that of the report's headline]
     #[arg(long, value_name = "VERDICT")]
-    pub keep: Option<String>,
+    pub(super) keep: Option<String>,
     /// Also change settings that affect the cluster's guarantees: when it acknowledges, where
     /// clients read, and who may lead
     #[arg(long)]
-    pub any_design: bool,
+    pub(super) any_design: bool,
     /// Stop after this long and keep the smallest scenario so far, as Ctrl-C does [default: stop
     /// after a fixed amount of work, which gives the same result on every machine]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    pub seconds: Option<u64>,
+    pub(super) seconds: Option<u64>,
     /// Write a test for CI, which fails while the bug exists and passes with each advised cure
     #[arg(long)]
-    pub regression: bool,
-    /// The number of parallel runs
-    #[arg(long, value_name = "N", help = workers::help("The number of parallel runs"))]
-    pub jobs: Option<NonZeroUsize>,
-    /// Write the shrunk scenario to this file
-    #[arg(long, value_name = "FILE.toml")]
-    pub out: Option<PathBuf>,
-    /// Replace the file if it exists
-    #[arg(long)]
-    pub force: bool,
-    /// The output format
-    #[arg(long, value_enum, default_value_t)]
-    pub format: Format,
+    pub(super) regression: bool,
+    #[command(flatten)]
+    pub(super) jobs: JobsArgs,
 }
 
-pub(super) fn shrink(
-    env: &Environment,
-    scenario: &str,
-    given_seed: Option<u64>,
-    options: &Options,
-) -> anyhow::Result<Exit> {
-    let out = options.out.as_ref();
-    let out = out
-        .map(|path| OutputFile::new(path, options.force))
-        .transpose()?;
-    let source = env.find(scenario)?;
+pub(super) fn shrink(env: &Environment, options: &Options) -> anyhow::Result<Exit> {
+    let out = OutputFile::if_named(options.out.as_deref(), options.force)?;
+    let source = env.find(&options.run.scenario.name)?;
     let (name, (text, scenario)) = (source.name(), env.read(&source)?);
-    let seed = source::seed(given_seed, &text);
+    let seed = options.run.seed.or_of_file(&text);
     crash::watch(&name, seed);
     if finding::is_irregular(&scenario, seed) {
         bail!("a run that does not repeat cannot be shrunk");
     }
     // The fix of an outside program is no setting, and each of its runs is slow.
-    let advice = if options.regression && !scenario.cluster.protocol.needs_program() {
+    let advice = if options.search.regression && !scenario.cluster.protocol.needs_program() {
         Advice::of_report(&name, &text, &scenario, Seed(seed))
     } else {
         Advice::default()
     };
-    let shrunk = match search(env, &name, &scenario, seed, options, &advice)? {
+    let shrunk = match search(env, &name, &scenario, seed, &options.search, &advice)? {
         Ok(shrunk) => shrunk,
         Err(error @ (ShrinkError::Holds(_) | ShrinkError::Ended | ShrinkError::Uncured { .. })) => {
             let why = match error {
@@ -151,7 +159,7 @@ pub(super) fn search(
     name: &str,
     scenario: &Scenario,
     seed: u64,
-    options: &Options,
+    options: &ShrinkArgs,
     advice: &Advice,
 ) -> anyhow::Result<Result<shrink::Shrunk, ShrinkError>> {
     let cache = RecordCache::default();
@@ -160,7 +168,7 @@ pub(super) fn search(
         session::open(name, scenario, run_seed, keep)
     };
     let onlooker = SearchMonitor::new(options.seconds.map(Duration::from_secs));
-    let workers = Many::new(workers::count(options.jobs))?;
+    let workers = Many::new(options.jobs.count())?;
     let mut lab = Lab::new(&open, &workers).watched_by(&onlooker);
     if options.seconds.is_some() {
         lab = lab.without_budget();

@@ -4,14 +4,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 use seedbed_model::catalog;
-use seedbed_model::file::{self, FILE_BYTES_MAX, Scenario};
+use seedbed_model::file::FILE_BYTES_MAX;
 use seedbed_text::encoding;
-
-use super::Environment;
 
 /// The origin of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Source {
+pub(super) enum Source {
     /// An entry in the catalog.
     Catalog(&'static catalog::Entry),
     /// A scenario file.
@@ -21,17 +19,12 @@ pub enum Source {
 impl Source {
     /// Resolves a scenario argument. An exact catalog name takes precedence, because such names
     /// also contain slashes. Otherwise, an argument that ends in `.toml` or contains a path
-    /// separator is treated as a file.
+    /// separator is treated as a file. Hints name the command `program`.
     ///
     /// # Errors
     /// Returns an error if the argument is neither a catalog name nor a file. The error explains
     /// how the argument was interpreted, and suggests a similar scenario name.
-    pub fn find(argument: &str) -> anyhow::Result<Self> {
-        Environment::default().find(argument)
-    }
-
-    /// Like [`find`](Self::find), with hints for the program that the command `program` starts.
-    pub(super) fn find_for(program: &str, argument: &str) -> anyhow::Result<Self> {
+    pub(super) fn find(program: &str, argument: &str) -> anyhow::Result<Self> {
         if let Ok(entry) = catalog::find(argument) {
             return Ok(Self::Catalog(entry));
         }
@@ -58,7 +51,7 @@ impl Source {
     }
 
     /// Returns the name that reports and replay commands use for the scenario.
-    pub fn name(&self) -> String {
+    pub(super) fn name(&self) -> String {
         match self {
             Self::Catalog(entry) => entry.name.to_owned(),
             Self::File(path) => path.display().to_string(),
@@ -70,35 +63,12 @@ impl Source {
     /// # Errors
     /// Returns an error if the file cannot be read, exceeds the size limit for scenarios, or is not
     /// text.
-    pub fn text(&self) -> anyhow::Result<String> {
+    pub(super) fn text(&self) -> anyhow::Result<String> {
         match self {
             Self::Catalog(entry) => Ok(entry.text.to_owned()),
             Self::File(path) => read_text(path),
         }
     }
-
-    /// Reads and parses the scenario.
-    ///
-    /// # Errors
-    /// Returns the same errors as [`text`](Self::text), or a
-    /// [`ScenarioErrors`](file::ScenarioErrors) that lists every error in the file.
-    pub fn load(&self) -> anyhow::Result<Scenario> {
-        Ok(self.read()?.1)
-    }
-
-    /// Returns both the file's text and the parsed scenario, reading the file only once.
-    ///
-    /// # Errors
-    /// Returns the same errors as [`load`](Self::load).
-    pub fn read(&self) -> anyhow::Result<(String, Scenario)> {
-        Environment::default().read(self)
-    }
-}
-
-/// Returns the seed of a single run: the one `given` on the command line, or else that of the
-/// scenario file `text`.
-pub(super) fn seed(given: Option<u64>, text: &str) -> u64 {
-    given.unwrap_or_else(|| file::seed_of(text).0)
 }
 
 pub(super) fn read_text(path: &Path) -> anyhow::Result<String> {
@@ -114,15 +84,26 @@ fn suggestion(argument: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
+    use seedbed_model::file::Scenario;
+    use seedbed_report::PROGRAM;
+
     use super::*;
+    use crate::cli::Environment;
+
+    fn read(path: &Path) -> anyhow::Result<(String, Scenario)> {
+        Environment::default().read(&Source::File(path.to_owned()))
+    }
 
     fn refused(argument: &str) -> String {
-        Source::find(argument).unwrap_err().to_string()
+        Source::find(PROGRAM, argument).unwrap_err().to_string()
     }
 
     #[test]
     fn a_name_of_the_catalog_wins_over_a_file() {
-        assert_eq!(Source::find("ddia/5-3").unwrap().name(), "ddia/5-3");
+        assert_eq!(
+            Source::find(PROGRAM, "ddia/5-3").unwrap().name(),
+            "ddia/5-3"
+        );
     }
 
     #[test]
@@ -131,7 +112,7 @@ mod tests {
         for name in ["mine.toml", "plain"] {
             let path = folder.path().join(name);
             std::fs::write(&path, "").unwrap();
-            let found = Source::find(path.to_str().unwrap()).unwrap();
+            let found = Source::find(PROGRAM, path.to_str().unwrap()).unwrap();
             assert_eq!(found, Source::File(path));
         }
     }
@@ -173,10 +154,10 @@ mod tests {
         let units = std::iter::once(0xFEFF).chain(entry.text.encode_utf16());
         let bytes: Vec<u8> = units.flat_map(u16::to_le_bytes).collect();
         std::fs::write(&path, &bytes).unwrap();
-        let (text, scenario) = Source::File(path.clone()).read().unwrap();
+        let (text, scenario) = read(&path).unwrap();
         assert_eq!((&*text, scenario), (entry.text, entry.load()));
         std::fs::write(&path, &bytes[2..]).unwrap();
-        let refused = Source::File(path).load().unwrap_err().to_string();
+        let refused = read(&path).unwrap_err().to_string();
         assert!(refused.contains("saved.toml:1:2: error"), "{refused}");
     }
 
@@ -185,15 +166,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("binary.toml");
         std::fs::write(&path, [0xff, 0xfe, 0]).unwrap();
-        assert!(
-            Source::File(path)
-                .load()
-                .unwrap_err()
-                .to_string()
-                .contains("UTF-8")
-        );
-        assert!(Source::File(folder.path().to_owned()).load().is_err());
+        assert!(read(&path).unwrap_err().to_string().contains("UTF-8"));
+        assert!(read(folder.path()).is_err());
         #[cfg(unix)]
-        assert!(Source::File("/dev/zero".into()).load().is_err());
+        assert!(read(Path::new("/dev/zero")).is_err());
     }
 }

@@ -3,10 +3,19 @@
 
 use std::io::{self, Write};
 
+use clap::ValueEnum;
 use seedbed_session::Session;
 use seedbed_tools::export::{chrome, jsonl};
 
-use super::arguments::TraceFormat;
+/// The file format of a trace.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(super) enum TraceFormat {
+    /// A line of JSON for each event
+    #[default]
+    Jsonl,
+    /// Chrome's trace format, which ui.perfetto.dev opens
+    Chrome,
+}
 
 /// Writes the trace of a run.
 pub(super) fn write(

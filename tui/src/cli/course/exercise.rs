@@ -45,7 +45,7 @@ pub(super) fn built_in() -> Vec<Exercise> {
 
 /// Lists the exercises of a topic as Markdown for the book, or returns `None` if there is no such
 /// topic.
-pub fn markdown(topic: &str) -> Option<String> {
+pub fn exercises_markdown(topic: &str) -> Option<String> {
     let exercises: Vec<_> = built_in()
         .into_iter()
         .filter(|it| it.topic == topic)

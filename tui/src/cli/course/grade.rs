@@ -2,7 +2,6 @@
 //! its own process, and nothing is written to the learners' folders.
 
 use std::env;
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail, ensure};
@@ -19,6 +18,7 @@ use super::folder::{DEFAULT_NAME, Folder};
 use super::limits::{Ending, Limits};
 use super::{compile, names};
 use crate::cli::arguments::wildcards;
+use crate::cli::arguments::{JobsArgs, described};
 use crate::cli::output::{print_exactly, print_file, tell};
 use crate::cli::{progress, workers};
 
@@ -29,6 +29,7 @@ const FULL_SCORE: usize = 100;
 const ABSENT: &str = "None of the graded folders has this learner's name.";
 
 #[derive(Args, Debug)]
+#[command(mut_args = described("jobs", workers::help("The number of answers to grade in parallel")))]
 #[group(id = "grading")]
 pub(super) struct Options {
     /// One course folder for each learner; * and ? are wildcards
@@ -46,8 +47,8 @@ pub(super) struct Options {
     /// Grade an assignment, with the keys in the folder that `assign` wrote
     #[arg(long, value_name = "DIR", conflicts_with = "personal")]
     assignment: Option<PathBuf>,
-    #[arg(long, value_name = "N", help = workers::help("The number of answers to grade in parallel"))]
-    jobs: Option<NonZeroUsize>,
+    #[command(flatten)]
+    jobs: JobsArgs,
     #[command(flatten)]
     limits: Limits,
 }
@@ -167,7 +168,7 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
     }
     let count = folders.len() * exercises.len();
     let bar = progress::bar(count as u64, 0);
-    let rows = workers::all(count, workers::count(options.jobs), |index| {
+    let rows = workers::all(count, options.jobs.count(), |index| {
         let exercise = exercises[index % exercises.len()];
         let learner = index / exercises.len();
         let refusal = (options.personal)

@@ -34,7 +34,7 @@ use clap::{Args, Subcommand};
 use seedbed_sim::Span;
 
 use self::catalog::Catalog;
-pub use self::exercise::markdown;
+pub use self::exercise::exercises_markdown;
 use self::folder::Folder;
 use self::limits::Limits;
 use super::Environment;
@@ -42,7 +42,7 @@ use super::arguments::{Format, ReportLayout};
 use super::exit::Exit;
 use seedbed_lab::text::parse_span;
 
-pub(super) const EXAMPLES: &str = "Examples:
+const EXAMPLES: &str = "Examples:
   seedbed course list
   seedbed course start 1
   seedbed course check 1
@@ -54,9 +54,9 @@ pub(super) const EXAMPLES: &str = "Examples:
 const GRADE_HELP: &str = "Answers to build and program exercises are code that runs with your permissions. \
 Grade code that you do not trust in a container.";
 
-/// The arguments of `seedbed course`.
-#[derive(Args, Debug)]
-pub struct Options {
+#[derive(Args)]
+#[command(after_help = EXAMPLES)]
+pub(super) struct Options {
     /// Your course folder [default: the one you are in, or ./seedbed-course]
     #[arg(long, value_name = "DIR", global = true)]
     dir: Option<PathBuf>,

@@ -15,7 +15,7 @@ use seedbed_sim::Span;
 
 use super::exercise::Exercise;
 use super::folder::Folder;
-use crate::cli::arguments::{ReportLayout, Seed};
+use crate::cli::arguments::{ReportLayout, SeedArgs};
 use crate::cli::exit::Exit;
 use crate::cli::output::{self, print};
 use crate::cli::{Environment, explore};
@@ -25,7 +25,7 @@ pub(super) struct Run {
     /// The exercise's number or name
     exercise: String,
     #[command(flatten)]
-    seed: Seed,
+    seed: SeedArgs,
     /// In a predict exercise, run the scenario of this question
     #[arg(long, value_name = "N")]
     question: Option<usize>,
@@ -67,7 +67,7 @@ pub(super) fn command(
 
 pub(super) fn report(folder: &Folder<'_>, run: &Run, layout: ReportLayout) -> anyhow::Result<Exit> {
     let exercise = folder.catalog.lookup(&run.exercise)?;
-    let (simulation, seed) = (simulation(folder, exercise, run)?, run.seed.seed);
+    let (simulation, seed) = (simulation(folder, exercise, run)?, run.seed.or_default());
     let mut report = simulation.open(seed, Keep::Digest).narrated_report();
     let lab = command(folder, "lab", exercise, run.variant(), seed);
     let open = || simulation.open(seed, Keep::Everything);
@@ -108,7 +108,7 @@ pub(super) fn lab(
         env,
         scenario_exercise(folder, exercise)?,
         simulation,
-        run.seed.seed,
+        run.seed.or_default(),
         at,
     )
 }

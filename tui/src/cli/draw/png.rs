@@ -368,8 +368,8 @@ mod tests {
 
     #[test]
     fn every_text_of_a_diagram_can_be_seen() {
-        let source = crate::cli::source::Source::find("ddia/5-3").expect("a scenario");
-        let scenario = source.load().expect("a scenario");
+        let entry = seedbed_model::catalog::find("ddia/5-3").expect("a scenario");
+        let scenario = entry.load();
         let mut session = session::open("ddia/5-3", scenario, Seed(1), Keep::Everything);
         session.run_to_end();
         let picture = draw::picture_of_run(session.as_ref(), Frame::Telling).expect("a diagram");

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::{Args, Subcommand, ValueEnum};
+use clap::{Args, ValueEnum};
 use seedbed_encoding::{Format, Framing};
 
 const ENCODE_EXAMPLES: &str = r#"Examples:
@@ -28,21 +28,9 @@ const EVOLVE_EXAMPLES: &str = "Examples:
   seedbed evolve openapi.yaml --against main --servers-first
   seedbed evolve schemas --against origin/main --format github";
 
-#[derive(Subcommand)]
-pub(super) enum Command {
-    /// Encode a record, and explain its bytes or compare formats
-    #[command(after_help = ENCODE_EXAMPLES)]
-    Encode(Encode),
-    /// Decode bytes, and explain each of them
-    #[command(after_help = DECODE_EXAMPLES)]
-    Decode(Decode),
-    /// Check whether a schema change breaks old or new code
-    #[command(after_help = EVOLVE_EXAMPLES)]
-    Evolve(Evolve),
-}
-
 #[derive(Args)]
-pub(super) struct Encode {
+#[command(after_help = ENCODE_EXAMPLES)]
+pub(in crate::cli) struct Encode {
     /// A JSON file, JSON text, `-` for standard input, or `ddia` for the book's example
     #[arg(required_unless_present = "schema")]
     pub(super) record: Option<String>,
@@ -76,7 +64,8 @@ pub(super) struct Encode {
 }
 
 #[derive(Args)]
-pub(super) struct Decode {
+#[command(after_help = DECODE_EXAMPLES)]
+pub(in crate::cli) struct Decode {
     /// A file, `-` for standard input, or hexadecimal digits
     pub(super) input: String,
     /// Read the input as hexadecimal digits, even if it is a file
@@ -107,7 +96,8 @@ pub(super) struct Decode {
 }
 
 #[derive(Args)]
-pub(super) struct Evolve {
+#[command(after_help = EVOLVE_EXAMPLES)]
+pub(in crate::cli) struct Evolve {
     /// The old versions and then the new one, each a file or a folder. With --against, the files
     /// and folders of one project [default: .]
     #[arg(value_name = "PATH", required_unless_present = "against")]

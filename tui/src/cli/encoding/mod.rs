@@ -17,69 +17,33 @@ mod git;
 mod search;
 
 use std::io::{self, IsTerminal};
-use std::path::Path;
 
-use anyhow::Context;
-use clap::{ArgMatches, FromArgMatches, Subcommand};
 use seedbed_inspector::{Layout, Mistake};
 
 use super::console::Console;
-pub use super::console::Transcript;
 use super::exit::Exit;
 use super::output;
-use arguments::Command;
+pub(super) use arguments::{Decode, Encode, Evolve};
 
-/// Returns the definitions of the three subcommands.
-pub(super) fn commands() -> Vec<clap::Command> {
-    let parent = Command::augment_subcommands(clap::Command::new("seedbed"));
-    parent.get_subcommands().cloned().collect()
+pub(super) fn encode(arguments: &Encode, console: &Console) -> anyhow::Result<Exit> {
+    codec::encode(arguments, console).map_err(unwrap_mistake)
 }
 
-/// Runs the subcommand of `matches` if it is one of the three.
-pub(super) fn run(matches: &ArgMatches) -> Option<anyhow::Result<Exit>> {
-    let is_ours = matches
-        .subcommand_name()
-        .is_some_and(Command::has_subcommand);
-    is_ours.then(|| perform(matches, &Console::standard()))
+pub(super) fn decode(arguments: &Decode, console: &Console) -> anyhow::Result<Exit> {
+    codec::decode(arguments, console).map_err(unwrap_mistake)
 }
 
-/// Runs a command, and returns its exit status and what it would print on a terminal that is
-/// `width` columns wide. `arguments` follow the word `seedbed`, and paths start in `folder`.
-///
-/// # Errors
-/// Fails if the arguments are not those of `encode`, `decode`, `evolve`, `disks` or `b-tree`.
-pub fn transcript(
-    arguments: &[String],
-    folder: &Path,
-    width: usize,
-) -> anyhow::Result<(u8, Transcript)> {
-    let program = clap::Command::new("seedbed").no_binary_name(true);
-    let matches = program
-        .subcommands(commands())
-        .subcommands([super::disks::command(), super::b_tree::command()])
-        .try_get_matches_from(arguments)?;
-    let console = Console::recording(folder, width);
-    let result =
-        super::calculate(&matches, &console).unwrap_or_else(|| perform(&matches, &console));
-    let exit = result.unwrap_or_else(|error| {
-        console.tell(&super::describe(&error, false));
-        Exit::BadInput
-    });
-    let transcript = console.transcript.context("nothing was recorded")?;
-    Ok((exit.status(), transcript.into_inner()))
+pub(super) fn evolve(arguments: &Evolve, console: &Console) -> anyhow::Result<Exit> {
+    evolve::evolve(arguments, console).map_err(unwrap_mistake)
 }
 
-fn perform(matches: &ArgMatches, console: &Console) -> anyhow::Result<Exit> {
-    let result = match Command::from_arg_matches(matches)? {
-        Command::Encode(arguments) => codec::encode(&arguments, console),
-        Command::Decode(arguments) => codec::decode(&arguments, console),
-        Command::Evolve(arguments) => evolve::evolve(&arguments, console),
-    };
-    result.map_err(|error| match error.downcast() {
+/// Unwraps a mistake in the input, so that it is shown with its position.
+fn unwrap_mistake(error: anyhow::Error) -> anyhow::Error {
+    match error.downcast() {
         Ok(Mistake::Located(diagnostic)) => anyhow::Error::new(diagnostic),
         Ok(other) => anyhow::Error::new(other),
         Err(error) => error,
-    })
+    }
 }
 
 /// Returns the layout of text on standard output.

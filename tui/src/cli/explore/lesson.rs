@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Error;
-use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, Command, FromArgMatches};
+use clap::Args;
 use seedbed_explain::lesson::Presentation;
 use seedbed_explain::lesson::{Story, anchors};
 use seedbed_lab::layout::Size;
@@ -15,19 +14,20 @@ use seedbed_session::Keep;
 use seedbed_sim::{Instant, Seed};
 use seedbed_text::encoding;
 
-use crate::cli::arguments::{self, Which, parse_size};
+use crate::cli::arguments::RunArgs;
 use crate::cli::exit::Exit;
 use crate::cli::output::{print, tell};
 use crate::cli::{Environment, input};
 
-pub(in crate::cli) const NAME: &str = "lesson";
+const EXAMPLES: &str = "Examples:
+  seedbed lesson raft/figure-8
+  seedbed lesson ddia/5-3 --events";
 
 #[derive(Args)]
-struct Options {
+#[command(after_help = EXAMPLES)]
+pub(in crate::cli) struct Options {
     #[command(flatten)]
-    which: Which,
-    #[command(flatten)]
-    seed: arguments::Seed,
+    run: RunArgs,
     /// Use the lesson in this file instead of the scenario's own
     #[arg(long, value_name = "FILE")]
     from: Option<PathBuf>,
@@ -38,27 +38,15 @@ struct Options {
     #[arg(long, conflicts_with = "events")]
     changes: bool,
     /// The screen size in columns and lines
-    #[arg(long, value_name = "WIDTHxHEIGHT", default_value = "80x24", value_parser = parse_size)]
+    #[arg(long, value_name = "WIDTHxHEIGHT", default_value = "80x24")]
     size: Size,
 }
 
-pub(in crate::cli) fn command() -> Command {
-    Options::augment_args(Command::new(NAME))
-        .about("Print a scenario's lesson, to check one that you write")
-        .after_help("Examples:\n  seedbed lesson raft/figure-8\n  seedbed lesson ddia/5-3 --events")
-}
-
-pub(in crate::cli) fn print_lesson(
-    env: &Environment,
-    matches: &ArgMatches,
-) -> anyhow::Result<Exit> {
-    let options = Options::from_arg_matches(matches)?;
-    let argument = &options.which.scenario;
-    let is_given = matches.value_source("seed") == Some(ValueSource::CommandLine);
-    let seed = is_given.then_some(options.seed.seed);
-    let variant = super::read(env, argument)?;
+pub(in crate::cli) fn print_lesson(env: &Environment, options: &Options) -> anyhow::Result<Exit> {
+    let variant = super::read(env, &options.run.scenario.name)?;
     if options.events {
-        let mut run = variant.open(Seed(super::watched_seed(seed, &variant)), Keep::Everything);
+        let seed = super::watched_seed(options.run.seed, &variant);
+        let mut run = variant.open(Seed(seed), Keep::Everything);
         run.run_to_end();
         for (at, anchor, what) in anchors(variant.scenario(), &*run, &Story::of(&*run)) {
             let line = format!(
@@ -69,7 +57,7 @@ pub(in crate::cli) fn print_lesson(
         }
         return Ok(Exit::Done);
     }
-    let mut host = super::headless(env, argument, seed, options.size)?;
+    let mut host = super::headless(env, &options.run, options.size)?;
     if let Some(path) = &options.from {
         let name = path.display().to_string();
         let bytes = input::read_file(path, file::FILE_BYTES_MAX as u64, "a lesson")?;

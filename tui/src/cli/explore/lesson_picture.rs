@@ -1,7 +1,7 @@
 //! The option `--lesson` of `seedbed draw`, which draws the picture of one moment of a lesson.
 
 use anyhow::Error;
-use clap::{ArgMatches, Args, Command, FromArgMatches};
+use clap::Args;
 use seedbed_explain::lesson::Presentation;
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Model;
@@ -9,7 +9,7 @@ use seedbed_lab::theme::Theme;
 use seedbed_tools::draw;
 
 use crate::cli::Environment;
-use crate::cli::arguments::parse_size;
+use crate::cli::arguments::RunArgs;
 use crate::cli::output::tell;
 
 /// The options that choose one of the other pictures.
@@ -17,7 +17,7 @@ const OTHER_PICTURES: [&str; 6] = ["from", "to", "around", "timeline", "logs", "
 
 #[derive(Args)]
 #[group(id = "lesson_picture", conflicts_with_all = OTHER_PICTURES)]
-pub(in crate::cli) struct Options {
+pub(in crate::cli) struct LessonArgs {
     /// Draw the picture that the lab shows with the lesson's answer
     #[arg(long = "lesson")]
     pub(in crate::cli) is_wanted: bool,
@@ -25,34 +25,24 @@ pub(in crate::cli) struct Options {
     #[arg(long, value_name = "N", requires = "is_wanted")]
     moment: Option<usize>,
     /// With --lesson, the size of the lab's screen in columns and lines
-    #[arg(long, value_name = "WIDTHxHEIGHT", default_value = "80x24", value_parser = parse_size, requires = "is_wanted")]
+    #[arg(
+        long,
+        value_name = "WIDTHxHEIGHT",
+        default_value = "80x24",
+        requires = "is_wanted"
+    )]
     size: Size,
 }
 
-/// Adds the options to the `draw` command. Its public type of options can't take another field.
-pub(in crate::cli) fn add_options(command: Command) -> Command {
-    if command.get_name() != "draw" {
-        return command;
-    }
-    Options::augment_args(command)
-}
-
-impl Options {
-    /// Reads the options from the arguments of the whole program.
-    pub(in crate::cli) fn of(matches: &ArgMatches) -> anyhow::Result<Self> {
-        let (_, of_draw) = matches.subcommand().expect("the command is `draw`");
-        Ok(Self::from_arg_matches(of_draw)?)
-    }
-
+impl LessonArgs {
     /// Returns the lab's state at the chosen moment.
     pub(in crate::cli) fn model(
         &self,
         env: &Environment,
-        argument: &str,
-        seed: Option<u64>,
+        run: &RunArgs,
         theme: draw::Theme,
     ) -> anyhow::Result<Model> {
-        let mut host = super::headless(env, argument, seed, self.size)?;
+        let mut host = super::headless(env, run, self.size)?;
         host.show_moment(self.moment).map_err(Error::msg)?;
         let lab = host.model.lab.as_ref().expect("the run is open");
         let written = Presentation::of(lab.branches.current().variant.text());

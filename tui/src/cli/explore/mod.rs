@@ -1,5 +1,4 @@
-//! The `seedbed explore` and `seedbed picture` commands, which show the lab in a terminal, as plain
-//! text or as an image.
+//! The `seedbed explore` command, which shows the lab in a terminal or as plain text.
 
 mod commands;
 mod desktop;
@@ -25,7 +24,8 @@ use seedbed_model::file;
 use seedbed_sim::{Instant, Span};
 
 use self::preferences_file::PreferencesFile;
-use super::source::{self};
+use super::arguments::{RunArgs, SeedArgs, SettingArgs, described};
+use super::program::ReplayArgs;
 use super::{Environment, colours_are_wanted};
 use crate::crash;
 use seedbed_lab::actions::Action;
@@ -34,15 +34,25 @@ use seedbed_lab::layout::{SMALLEST, Size};
 use seedbed_lab::model::{Catalog, Goal, Model, Parent};
 use seedbed_lab::text::parse_span;
 use seedbed_lab::theme::{Theme, Tint};
+use seedbed_lab::tour;
 use seedbed_lab::update::Input;
-use seedbed_lab::{draw, picture, tour};
 
-/// The options of `seedbed explore`.
-#[derive(Args, Debug, Default)]
-pub struct Options {
-    /// Change a setting, as `:` does in the lab; can be repeated
-    #[arg(long = "set", value_name = "SETTING=VALUE")]
-    settings: Vec<String>,
+const EXAMPLES: &str = "Examples:
+  seedbed explore ddia/5-3
+  seedbed explore my.toml --seed 7 --at 120ms
+  seedbed explore ddia/5-3 --set routing=leader
+  seedbed explore ddia/5-3 --plain
+
+Press ? in the lab to list all keys.";
+
+#[derive(Args, Default)]
+#[command(after_help = EXAMPLES)]
+#[command(mut_args = described("set", "Change a setting, as `:` does in the lab; can be repeated"))]
+pub(super) struct Options {
+    #[command(flatten)]
+    pub(super) run: RunArgs,
+    #[command(flatten)]
+    settings: SettingArgs,
     /// Start at this virtual time, such as 120ms or 1.5s
     #[arg(long, value_name = "TIME", value_parser = parse_span)]
     at: Option<Span>,
@@ -52,6 +62,8 @@ pub struct Options {
     /// Print the run's story as plain lines, for screen readers and pipes
     #[arg(long, conflicts_with_all = ["at", "theme"])]
     plain: bool,
+    #[command(flatten)]
+    pub(super) replay: ReplayArgs,
 }
 
 /// Opens the catalog, as `seedbed` does without a command. The first launch starts with the tour.
@@ -65,27 +77,23 @@ pub(super) fn browse(env: &Environment) -> anyhow::Result<()> {
     terminal::run(host, file)
 }
 
-pub(super) fn explore(
-    env: &Environment,
-    argument: &str,
-    given_seed: Option<u64>,
-    options: &Options,
-) -> anyhow::Result<()> {
-    if let Some(run) = recorded::open(argument, given_seed)? {
+pub(super) fn explore(env: &Environment, options: &Options) -> anyhow::Result<()> {
+    let argument = options.run.scenario.name.as_str();
+    if let Some(run) = recorded::open(&options.run)? {
         return recorded::explore(env, &run, options);
     }
     let variant = read(env, argument)?;
     // Apply the settings here so that an invalid one is reported in full. The lab has only one line
     // for errors.
-    let changed = variant.with_settings(&options.settings)?;
-    let seed = watched_seed(given_seed, &changed);
+    let changed = variant.with_settings(&options.settings.set)?;
+    let seed = watched_seed(options.run.seed, &changed);
     let is_irregular = super::finding::is_irregular(changed.scenario(), seed);
     if options.plain {
-        return plain::print_story(&variant, &changed, &options.settings, seed);
+        return plain::print_story(&variant, &changed, &options.settings.set, seed);
     }
     let (mut host, file) = start(env, options.theme, Parent::Shell)?;
     host.open(variant, seed, None);
-    host.set(&options.settings).map_err(Error::msg)?;
+    host.set(&options.settings.set).map_err(Error::msg)?;
     if let Some(at) = options.at {
         host.seek(Goal::Time(Instant::ZERO + at));
     }
@@ -95,7 +103,8 @@ pub(super) fn explore(
             "This protocol's runs do not repeat, so rewinding and Why are unreliable.",
         );
     } else if !host.model.preferences.tour_seen {
-        if (argument, seed, options.at) == (tour::SCENARIO, 1, None) && options.settings.is_empty()
+        if (argument, seed, options.at) == (tour::SCENARIO, 1, None)
+            && options.settings.set.is_empty()
         {
             let _ = host.send(Input::Do(Action::Tour));
         } else {
@@ -132,64 +141,27 @@ fn variant_of(exercise: &Exercise, simulation: &Simulation) -> anyhow::Result<Va
     Ok(Variant::parse(simulation.name(), &file::write(&scenario))?)
 }
 
-/// Opens the lab without a terminal, at the start of a scenario. `argument` is a catalog name or a
-/// file.
-///
-/// # Errors
-/// Returns an error if the scenario does not exist or its file is invalid.
-pub fn open_headless(argument: &str, seed: u64, size: Size) -> anyhow::Result<Host> {
-    headless(&Environment::default(), argument, Some(seed), size)
-}
-
-fn headless(
-    env: &Environment,
-    argument: &str,
-    given_seed: Option<u64>,
-    size: Size,
-) -> anyhow::Result<Host> {
+/// Opens the lab without a terminal, at the start of a run.
+fn headless(env: &Environment, run: &RunArgs, size: Size) -> anyhow::Result<Host> {
     let mut host = Host::new(
         Model::new(size, Theme::Dark, Parent::Shell),
         Box::new(Headless),
     );
-    let variant = read(env, argument)?;
-    let seed = watched_seed(given_seed, &variant);
+    let variant = read(env, &run.scenario.name)?;
+    let seed = watched_seed(run.seed, &variant);
     host.open(variant, seed, None);
     Ok(host)
-}
-
-/// Draws the lab's screen as SVG, after seeking to virtual time `at` (or to the end) and pressing
-/// `keys`.
-///
-/// # Errors
-/// Returns the same errors as [`open_headless`], and also fails if a key exits the lab.
-pub fn draw_picture(
-    argument: &str,
-    seed: u64,
-    at: Option<Span>,
-    size: Size,
-    keys: &str,
-) -> anyhow::Result<String> {
-    let model = model_after_keys(
-        &Environment::default(),
-        argument,
-        Some(seed),
-        at,
-        size,
-        keys,
-    )?;
-    Ok(picture::svg(&draw::screen(&model), &draw::title(&model)))
 }
 
 /// Returns the lab's state after seeking to virtual time `at` (or to the end) and pressing `keys`.
 pub(super) fn model_after_keys(
     env: &Environment,
-    argument: &str,
-    given_seed: Option<u64>,
+    run: &RunArgs,
     at: Option<Span>,
     size: Size,
     keys: &str,
 ) -> anyhow::Result<Model> {
-    let mut host = headless(env, argument, given_seed, size)?;
+    let mut host = headless(env, run, size)?;
     host.seek(at.map_or(Goal::End, |at| Goal::Time(Instant::ZERO + at)));
     host.model.notice = None;
     host.press(keys).map_err(Error::msg)?;
@@ -198,8 +170,8 @@ pub(super) fn model_after_keys(
 }
 
 /// Returns the seed of the run, and names that run in crash reports.
-fn watched_seed(given: Option<u64>, variant: &Variant) -> u64 {
-    let seed = source::seed(given, variant.text());
+fn watched_seed(seed: SeedArgs, variant: &Variant) -> u64 {
+    let seed = seed.or_of_file(variant.text());
     crash::watch(variant.name(), seed);
     seed
 }
@@ -318,6 +290,7 @@ mod tests {
     #[test]
     fn a_page_shows_what_the_program_draws() {
         use seedbed_lab::web::{Link, WebLab};
+        use seedbed_lab::{draw, picture};
 
         let size = Size {
             width: 110,
@@ -332,7 +305,10 @@ mod tests {
         let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned()));
         let lab = WebLab::open(&Link::from_parameters(&parameters).unwrap(), size).unwrap();
         let at = Some(Span::from_millis(70));
-        let native = draw_picture("ddia/5-4", 7, at, size, "jc>").unwrap();
+        let mut run = RunArgs::default();
+        (run.scenario.name, run.seed.given) = ("ddia/5-4".to_owned(), Some(7));
+        let model = model_after_keys(&Environment::default(), &run, at, size, "jc>").unwrap();
+        let native = picture::svg(&draw::screen(&model), &draw::title(&model));
         assert_eq!(lab.screen().svg, native);
     }
 }

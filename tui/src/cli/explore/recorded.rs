@@ -15,14 +15,13 @@ use seedbed_text::{encoding, visible};
 use seedbed_tools::recorded::RecordedRun;
 
 use super::{Options, Screen, terminal};
+use crate::cli::arguments::RunArgs;
 use crate::cli::output::print;
 use crate::cli::{Environment, input};
 
-/// Reads the trace that `argument` names, if it names one.
-pub(in crate::cli) fn open(
-    argument: &str,
-    seed: Option<u64>,
-) -> anyhow::Result<Option<RecordedRun>> {
+/// Reads the trace that the arguments name, if they name one.
+pub(in crate::cli) fn open(run: &RunArgs) -> anyhow::Result<Option<RecordedRun>> {
+    let argument = &run.scenario.name;
     if !Path::new(argument)
         .extension()
         .is_some_and(|it| it.eq_ignore_ascii_case("jsonl"))
@@ -30,7 +29,7 @@ pub(in crate::cli) fn open(
         return Ok(None);
     }
     ensure!(
-        seed.is_none(),
+        run.seed.given.is_none(),
         "{argument} is the trace of one run, so it takes no --seed"
     );
     let bytes = input::read_file(argument.as_ref(), input::RECORDING_BYTES_MAX, "a trace")?;
@@ -46,7 +45,7 @@ pub(super) fn explore(
     options: &Options,
 ) -> anyhow::Result<()> {
     ensure!(
-        options.settings.is_empty(),
+        options.settings.set.is_empty(),
         "a trace cannot be changed, so it takes no --set"
     );
     if options.plain {

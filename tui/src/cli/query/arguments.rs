@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 use clap::builder::{PossibleValuesParser, RangedU64ValueParser, TypedValueParser};
-use clap::{ArgMatches, Args, FromArgMatches, ValueEnum, value_parser};
+use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use seedbed_encoding as encoding;
 use seedbed_ordered::SortSlice;
 use seedbed_query::sql::dump::Dialect;
@@ -18,9 +18,6 @@ use seedbed_workbench::sample::{self, Sample};
 
 use crate::cli::arguments::parse_seed;
 use crate::cli::arguments::quantities::{parse_bytes, parse_count};
-
-/// The name of the subcommand.
-pub(in crate::cli) const NAME: &str = "query";
 
 const EXAMPLES: &str = r#"Examples:
   seedbed query --sample grocery
@@ -43,7 +40,8 @@ const MAP_REDUCE: &str = "MapReduce";
 const LIMITS: &str = "Limits";
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+#[command(after_help = EXAMPLES)]
+pub(in crate::cli) struct Arguments {
     /// Statements to run. Without any, they are read from a pipe, or typed on a screen
     #[arg(value_name = "QUERY")]
     pub(super) queries: Vec<String>,
@@ -51,15 +49,8 @@ pub(super) struct Arguments {
     #[arg(long, ignore_case = true, value_parser = languages())]
     pub(super) language: Option<Language>,
 
-    /// Load CSV, TSV, JSON or JSON Lines into the table NAME, or the one that the file's name gives;
-    /// `-` is standard input. Turtle (.ttl) and RDF/XML (.rdf, .owl) go into the table `triples`
-    #[arg(long, value_name = "[NAME=]FILE", help_heading = DATA)]
-    load: Vec<PathBuf>,
-    /// Run the statements in a file, or load a dump. --load, --file and --sample can be repeated, and run in order
-    #[arg(long, value_name = "FILE", help_heading = DATA)]
-    file: Vec<PathBuf>,
-    #[arg(long, value_name = "NAME[=SCALE]", value_parser = parse_sample, help = sample_help(), help_heading = DATA)]
-    sample: Vec<SampleRequest>,
+    #[command(flatten)]
+    pub(super) setup: Requests,
     /// Load each --file of SQL as a dump or script of this system [default: detected]
     #[arg(long, value_enum, ignore_case = true, value_name = "SYSTEM", help_heading = DATA)]
     dialect: Option<System>,
@@ -160,10 +151,55 @@ pub(super) struct Arguments {
 
     #[command(flatten)]
     pub(super) screen: super::screen::Options,
+}
 
-    /// The loads, files and samples, in the order given.
-    #[arg(skip)]
-    pub(super) setup: Vec<Request>,
+/// The loads, files and samples, in the order given.
+#[derive(Debug)]
+pub(super) struct Requests(pub(super) Vec<Request>);
+
+/// The options behind [`Requests`], without the order between them.
+#[derive(Args)]
+struct RequestArgs {
+    /// Load CSV, TSV, JSON or JSON Lines into the table NAME, or the one that the file's name gives;
+    /// `-` is standard input. Turtle (.ttl) and RDF/XML (.rdf, .owl) go into the table `triples`
+    #[arg(long, value_name = "[NAME=]FILE", help_heading = DATA)]
+    load: Vec<PathBuf>,
+    /// Run the statements in a file, or load a dump. --load, --file and --sample can be repeated, and run in order
+    #[arg(long, value_name = "FILE", help_heading = DATA)]
+    file: Vec<PathBuf>,
+    #[arg(long, value_name = "NAME[=SCALE]", value_parser = parse_sample, help = sample_help(), help_heading = DATA)]
+    sample: Vec<SampleRequest>,
+}
+
+impl Args for Requests {
+    fn augment_args(command: Command) -> Command {
+        RequestArgs::augment_args(command)
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        RequestArgs::augment_args_for_update(command)
+    }
+}
+
+impl FromArgMatches for Requests {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let options = RequestArgs::from_arg_matches(matches)?;
+        let loads = options.load.into_iter().map(Request::Load);
+        let files = options.file.into_iter().map(Request::File);
+        let samples = options.sample.into_iter().map(Request::Sample);
+        let indices = ["load", "file", "sample"].map(|id| matches.indices_of(id));
+        let indices = indices.into_iter().flatten().flatten();
+        let mut setup: Vec<_> = indices.zip(loads.chain(files).chain(samples)).collect();
+        setup.order_by_key(|(index, _)| *index);
+        Ok(Self(
+            setup.into_iter().map(|(_, request)| request).collect(),
+        ))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
 }
 
 /// One part of the set-up, as it was asked for.
@@ -234,35 +270,13 @@ pub(in crate::cli) fn protect_comment(argument: OsString) -> OsString {
     }
 }
 
-/// Returns the definition of the subcommand.
-pub(in crate::cli) fn command() -> clap::Command {
-    Arguments::augment_args(clap::Command::new(NAME))
-        .about("Query tables, documents and graphs, and see what it costs")
-        .after_help(EXAMPLES)
-}
-
 impl Arguments {
-    /// Reads the arguments, and checks that they go together.
-    pub(super) fn new(matches: &ArgMatches) -> anyhow::Result<Self> {
-        let mut arguments = Self::from_arg_matches(matches)?;
-        let loads = arguments.load.iter().cloned().map(Request::Load);
-        let files = arguments.file.iter().cloned().map(Request::File);
-        let samples = arguments.sample.iter().copied().map(Request::Sample);
-        let indices = ["load", "file", "sample"].map(|id| matches.indices_of(id));
-        let indices = indices.into_iter().flatten().flatten();
-        let mut setup: Vec<_> = indices.zip(loads.chain(files).chain(samples)).collect();
-        setup.order_by_key(|(index, _)| *index);
-        arguments.setup = setup.into_iter().map(|(_, request)| request).collect();
-        arguments.screen.seed = arguments.seed;
-        arguments.check()?;
-        Ok(arguments)
-    }
-
-    fn check(&self) -> anyhow::Result<()> {
+    /// Checks that the arguments go together.
+    pub(super) fn check(&self) -> anyhow::Result<()> {
         if !self.compare && (self.layout.len() > 1 || self.engine.len() > 1) {
             bail!("several layouts or engines need --compare");
         }
-        let loads = (self.setup.iter()).any(|request| matches!(request, Request::Load(_)));
+        let loads = (self.setup.0.iter()).any(|request| matches!(request, Request::Load(_)));
         if self.raw && self.format != OutputFormat::Csv && !loads {
             bail!("--raw needs --format csv or --load");
         }
@@ -294,8 +308,11 @@ impl Arguments {
 
     /// Returns the number of loads and files that read standard input.
     pub(super) fn stdin_uses(&self) -> usize {
-        let loads = self.load.iter().map(|path| split_name(path).1);
-        let paths = loads.chain(self.file.iter().map(PathBuf::as_path));
+        let paths = self.setup.0.iter().filter_map(|request| match request {
+            Request::Load(path) => Some(split_name(path).1),
+            Request::File(path) => Some(path.as_path()),
+            Request::Sample(_) => None,
+        });
         paths
             .filter(|path| path.as_os_str() == crate::cli::input::STDIN)
             .count()

@@ -78,7 +78,7 @@ impl Inputs {
         // A mistake in a query is reported before a long file is read.
         let language = arguments.language;
         let mut queries = parse_all(language, "query", &arguments.queries)?;
-        let setup = arguments.setup.iter().map(|request| match request {
+        let setup = arguments.setup.0.iter().map(|request| match request {
             Request::Load(path) => Ok(Setup::Load(survey(path, arguments, console)?.into())),
             Request::File(path) => read_script(path, arguments, console),
             Request::Sample(sample) => Ok(Setup::Sample(*sample)),

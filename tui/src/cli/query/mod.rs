@@ -21,48 +21,25 @@ mod single;
 
 use std::cell::Cell;
 use std::io::{self, IsTerminal};
-use std::path::Path;
 
 use anyhow::{anyhow, bail};
-use clap::ArgMatches;
 use seedbed_query::{Database, Error, Layout, TableEngine};
 use seedbed_workbench::{advice, navigation, simulated_disk};
 
-pub use super::console::Transcript;
-pub(super) use arguments::{NAME, command, protect_comment};
+pub(super) use arguments::{Arguments, protect_comment};
 
 use super::console::Console;
 use super::exit::Exit;
-use arguments::{Arguments, is_volatile};
+use arguments::is_volatile;
 use directory::Access;
 use inputs::Inputs;
 use run::{Detail, Runner};
 use single::Single;
 
-/// Runs the command with the program's standard streams.
-pub(super) fn query(matches: &ArgMatches) -> anyhow::Result<Exit> {
-    perform(&Arguments::new(matches)?, &Console::standard())
-}
-
-/// Runs the command and returns what it would print on a terminal that is `width` columns wide.
-/// `arguments` follow the word `query`, and the paths of input files start in `folder`.
-///
-/// # Errors
-/// Fails if the command would not exit with status 0.
-pub fn transcript(arguments: &[String], folder: &Path, width: usize) -> anyhow::Result<Transcript> {
-    let matches = command()
-        .no_binary_name(true)
-        .try_get_matches_from(arguments.iter().map(|it| protect_comment(it.into())))?;
-    let console = Console::recording(folder, width);
-    let exit = perform(&Arguments::new(&matches)?, &console)?;
-    let transcript = console.transcript.unwrap_or_default().into_inner();
-    if exit != Exit::Done {
-        bail!("the designs gave different rows:\n{}", transcript.text);
-    }
-    Ok(transcript)
-}
-
-fn perform(arguments: &Arguments, console: &Console) -> anyhow::Result<Exit> {
+pub(super) fn query(mut arguments: Arguments, console: &Console) -> anyhow::Result<Exit> {
+    arguments.screen.seed = arguments.seed;
+    arguments.check()?;
+    let arguments = &arguments;
     if let Some(model) = arguments.navigate {
         console.print(&navigation::report(model)?)?;
         return Ok(Exit::Done);

@@ -6,10 +6,9 @@ use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::{Args, Subcommand, ValueEnum, value_parser};
 use seedbed_store::{store, workload};
 
-use crate::cli::arguments::{Format, Seed};
+use crate::cli::arguments::{Format, SeedArgs};
 
-/// Usage examples for the help text.
-pub const EXAMPLES: &str = "Examples:
+const EXAMPLES: &str = "Examples:
   seedbed store --engine hash --dir my-store put greeting hello
   seedbed store --dir my-store get greeting
   seedbed store --dir my-store load rows.jsonl
@@ -20,24 +19,27 @@ pub const EXAMPLES: &str = "Examples:
   seedbed store --engine lsm --dir empty bench --workload fillrandom,readrandom,ycsb-a
   seedbed store simulate --policy levelled,size-tiered --pattern skewed";
 
-/// The options that select a store and control how it is opened.
-#[derive(Args, Debug)]
-pub struct Options {
+/// The options that select a store and control how it is opened, and the command to run on it.
+#[derive(Args)]
+#[command(after_help = EXAMPLES)]
+pub(in crate::cli) struct Options {
     /// The storage engine for a new store; an existing store records its own
     #[arg(long, global = true, value_name = "ENGINE", help = engines_help())]
-    pub engine: Option<String>,
+    pub(super) engine: Option<String>,
     /// The store's directory, which put and load create; required except for simulate
     #[arg(long, global = true, value_name = "DIR")]
-    pub dir: Option<PathBuf>,
+    pub(super) dir: Option<PathBuf>,
     /// When writes become durable
     #[arg(long, global = true, value_enum, default_value_t)]
-    pub durability: Durability,
+    pub(super) durability: Durability,
     /// Replace a damaged store with its readable rows, and keep the damaged files next to it
     #[arg(long, global = true)]
-    pub salvage: bool,
+    pub(super) salvage: bool,
     /// Read and print keys and values in hexadecimal
     #[arg(long, global = true)]
-    pub hex: bool,
+    pub(super) hex: bool,
+    #[command(subcommand)]
+    pub(super) command: Command,
 }
 
 fn engines_help() -> String {
@@ -47,7 +49,7 @@ fn engines_help() -> String {
 
 /// The point at which a store's writes become durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum Durability {
+pub(super) enum Durability {
     /// Before each write returns
     EachWrite,
     /// At the end of each command, and every thousand rows during a load
@@ -69,15 +71,15 @@ impl From<Durability> for store::Durability {
 
 /// The output options of a store command.
 #[derive(Args, Clone, Copy, Debug)]
-pub struct Told {
+pub(super) struct Told {
     /// The output format
     #[arg(long, value_enum, default_value_t)]
-    pub format: Format,
+    pub(super) format: Format,
 }
 
 /// A subcommand of `seedbed store`.
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(super) enum Command {
     /// Set a key
     Put {
         /// The key
@@ -233,7 +235,7 @@ pub enum Command {
 
 impl Command {
     /// Returns whether the command leaves the store unchanged.
-    pub fn only_reads(&self) -> bool {
+    pub(super) fn only_reads(&self) -> bool {
         matches!(
             self,
             Self::Get { .. }
@@ -249,21 +251,21 @@ impl Command {
 
 /// The options that select a range of keys.
 #[derive(Args, Clone, Debug)]
-pub struct KeyRange {
+pub(super) struct KeyRange {
     /// The smallest key, inclusive
     #[arg(long, value_name = "KEY")]
-    pub from: Option<String>,
+    pub(super) from: Option<String>,
     /// The largest key, exclusive
     #[arg(long, value_name = "KEY")]
-    pub to: Option<String>,
+    pub(super) to: Option<String>,
     /// Only keys with this prefix
     #[arg(long, value_name = "TEXT", conflicts_with_all = ["from", "to"])]
-    pub prefix: Option<String>,
+    pub(super) prefix: Option<String>,
 }
 
 /// The output format for rows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum RowsFormat {
+pub(super) enum RowsFormat {
     /// JSON Lines; binary data is written in hexadecimal, as key_hex or value_hex
     #[default]
     #[value(alias = "jsonl", alias = "text")]
@@ -276,33 +278,33 @@ pub enum RowsFormat {
 
 /// The options for drawing a picture.
 #[derive(Args, Clone, Debug)]
-pub struct Picture {
+pub(super) struct Picture {
     /// Draw a picture to this file, as PNG if its name ends in .png
     #[arg(long, value_name = "FILE")]
-    pub svg: Option<PathBuf>,
+    pub(super) svg: Option<PathBuf>,
     /// Replace the picture if it exists
     #[arg(long, requires = "svg")]
-    pub force: bool,
+    pub(super) force: bool,
 }
 
 /// The options of `seedbed store crash`.
 #[derive(Args, Clone, Debug)]
-pub struct CrashOptions {
+pub(super) struct CrashOptions {
     /// The minimum number of crash images to check
     #[arg(long, value_name = "N", default_value_t = 10_000, value_parser = value_parser!(u64).range(1..))]
-    pub images: u64,
+    pub(super) images: u64,
     /// The number of steps (writes, syncs, background work) in each history
     #[arg(long, value_name = "N", default_value_t = 40, value_parser = parse_steps)]
-    pub steps: usize,
+    pub(super) steps: usize,
     /// Make syncs lie, as a self-test: the command should find lost writes and exit with status 1
     #[arg(long)]
-    pub lying_syncs: bool,
+    pub(super) lying_syncs: bool,
     /// The seed of the first history
     #[command(flatten)]
-    pub seed: Seed,
+    pub(super) seed: SeedArgs,
     /// The output options
     #[command(flatten)]
-    pub told: Told,
+    pub(super) told: Told,
 }
 
 fn parse_steps(text: &str) -> Result<usize, String> {
@@ -315,34 +317,34 @@ fn parse_steps(text: &str) -> Result<usize, String> {
 
 /// The options of `seedbed store bench`.
 #[derive(Args, Clone, Debug)]
-pub struct BenchArguments {
+pub(super) struct BenchArguments {
     /// The workloads to run, in order [default: all]
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = workload_parser())]
-    pub workload: Vec<String>,
+    pub(super) workload: Vec<String>,
     /// The number of distinct keys
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = value_parser!(u64).range(1..=1_000_000_000))]
-    pub keys: u64,
+    pub(super) keys: u64,
     /// The number of operations per workload [default: the number of keys]
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..))]
-    pub operations: Option<u64>,
+    pub(super) operations: Option<u64>,
     /// The time limit for each workload's operations
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = value_parser!(u64).range(1..))]
-    pub seconds: u64,
+    pub(super) seconds: u64,
     /// The size of a value in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 100, value_parser = parse_value_bytes)]
-    pub value_bytes: usize,
+    pub(super) value_bytes: usize,
     /// The number of writes per batch
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = parse_batch)]
-    pub batch: usize,
+    pub(super) batch: usize,
     /// The number of writes per sync, with --durability group
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u64).range(1..))]
-    pub sync_every: u64,
+    pub(super) sync_every: u64,
     /// The seed from which keys and values are generated
     #[command(flatten)]
-    pub seed: Seed,
+    pub(super) seed: SeedArgs,
     /// The output options
     #[command(flatten)]
-    pub told: Told,
+    pub(super) told: Told,
 }
 
 fn workload_parser() -> PossibleValuesParser {
@@ -366,7 +368,7 @@ fn parse_batch(text: &str) -> Result<usize, String> {
 
 /// The options of `seedbed store simulate`.
 #[derive(Args, Clone, Debug)]
-pub struct SimulateOptions {
+pub(super) struct SimulateOptions {
     /// The policies to compare
     #[arg(
         long,
@@ -374,44 +376,44 @@ pub struct SimulateOptions {
         value_delimiter = ',',
         default_value = "levelled,size-tiered"
     )]
-    pub policy: Vec<PolicyName>,
+    pub(super) policy: Vec<PolicyName>,
     /// The number of writes
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = value_parser!(u64).range(1..=1_000_000_000))]
-    pub writes: u64,
+    pub(super) writes: u64,
     /// The number of distinct keys
     #[arg(long, value_name = "N", default_value_t = 200_000, value_parser = value_parser!(u64).range(1..=20_000_000))]
-    pub keys: u64,
+    pub(super) keys: u64,
     /// How keys are chosen
     #[arg(long, value_enum, default_value_t)]
-    pub pattern: WritePattern,
+    pub(super) pattern: WritePattern,
     /// The number of deletes per thousand writes
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = value_parser!(u32).range(0..=1000))]
-    pub deletes_per_mille: u32,
+    pub(super) deletes_per_mille: u32,
     /// The size of a key and its value in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 116, value_parser = value_parser!(u64).range(1..=1 << 24))]
-    pub entry_bytes: u64,
+    pub(super) entry_bytes: u64,
     /// The size of a memtable, and of a table, in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 1 << 20, value_parser = value_parser!(u64).range(1..=1 << 32))]
-    pub memtable_bytes: u64,
+    pub(super) memtable_bytes: u64,
     /// Levelled: the size ratio between consecutive levels
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u64).range(2..=1000))]
-    pub growth: u64,
+    pub(super) growth: u64,
     /// The number of runs that triggers a merge: in level 0 (levelled), or of similar size
     /// (size-tiered)
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = parse_runs)]
-    pub runs: usize,
+    pub(super) runs: usize,
     /// The bytes that background work may read and write per 100 bytes that users write
     #[arg(long, value_name = "PERCENT", default_value_t = 4000, value_parser = value_parser!(u64).range(1..=1_000_000))]
-    pub background_percent: u64,
+    pub(super) background_percent: u64,
     /// The seed to use
     #[command(flatten)]
-    pub seed: Seed,
+    pub(super) seed: SeedArgs,
     /// The output options
     #[command(flatten)]
-    pub told: Told,
+    pub(super) told: Told,
     /// The picture options
     #[command(flatten)]
-    pub picture: Picture,
+    pub(super) picture: Picture,
 }
 
 fn parse_runs(text: &str) -> Result<usize, String> {
@@ -421,7 +423,7 @@ fn parse_runs(text: &str) -> Result<usize, String> {
 
 /// A compaction policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum PolicyName {
+pub(super) enum PolicyName {
     /// One run per level, each several times larger than the last: few runs, little space, many
     /// rewrites
     Levelled,
@@ -433,7 +435,7 @@ pub enum PolicyName {
 
 /// The distribution of the keys that are written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum WritePattern {
+pub(super) enum WritePattern {
     /// All keys are equally likely
     #[default]
     Uniform,
@@ -445,7 +447,7 @@ pub enum WritePattern {
 
 /// The format of a file of rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum InputFormat {
+pub(super) enum InputFormat {
     /// JSON Lines
     Jsonl,
     /// A table separated by commas, semicolons or tabs, as detected from its header; also called

@@ -46,7 +46,7 @@ pub(super) fn bench(options: &Options, dir: &Path, asked: &BenchArguments) -> an
         nanos_max: asked.seconds.saturating_mul(1_000_000_000),
         batch: asked.batch,
         sync_every: asked.sync_every,
-        seed: asked.seed.seed,
+        seed: asked.seed.or_default(),
     };
     if asked.told.format == Format::Text {
         print_exactly(&Measured::head())?;

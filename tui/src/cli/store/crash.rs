@@ -23,7 +23,7 @@ pub(super) fn crash(options: &Options, dir: &Path, asked: &CrashOptions) -> anyh
     let mut trial = Trial::of(options.engine.as_deref())?;
     trial.images = asked.images;
     trial.steps = asked.steps;
-    trial.seed = asked.seed.seed;
+    trial.seed = asked.seed.or_default();
     trial.syncs = if asked.lying_syncs {
         Syncs::Lying
     } else {

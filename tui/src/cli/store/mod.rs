@@ -3,7 +3,7 @@
 //! The store logic is in `scenarios`. This module supplies a real directory, reads files of rows
 //! and prints results. Nothing is created or changed until the whole request has been validated.
 
-pub mod arguments;
+mod arguments;
 mod backup;
 mod bench;
 mod copy;
@@ -28,16 +28,17 @@ use super::draw::PictureFile;
 use super::exit::Exit;
 use super::output::{self, DataOutput, print_file};
 
-pub use arguments::{Command, EXAMPLES, Options};
+pub(super) use arguments::Options;
 
-use arguments::{KeyRange, RowsFormat, Told};
+use arguments::{Command, KeyRange, RowsFormat, Told};
 use load::RowsFile;
 
 /// The number of bytes of output that are buffered before they are printed.
 const PRINTED_BYTES: usize = 1 << 16;
 
 /// Runs one command on a store.
-pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit> {
+pub(super) fn store(options: &Options) -> anyhow::Result<Exit> {
+    let command = &options.command;
     if let Command::Simulate { options: asked } = command {
         if options.dir.is_some() {
             bail!("simulate does not use a store; leave out --dir");

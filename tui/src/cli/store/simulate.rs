@@ -32,7 +32,7 @@ pub(super) fn simulate(asked: &SimulateOptions) -> anyhow::Result<Exit> {
         background_percent: asked.background_percent,
         ..SimulationOptions::default()
     };
-    let comparison = compare(&policies, &options, asked.seed.seed);
+    let comparison = compare(&policies, &options, asked.seed.or_default());
     if let Some(file) = picture {
         file.write(&comparison.to_picture())?;
     }

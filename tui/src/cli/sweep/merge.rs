@@ -1,9 +1,11 @@
 //! The `seedbed merge` command, which combines shards into one sweep.
 
+use std::ffi::OsString;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail, ensure};
+use clap::Args;
 use seedbed_explain::sweep::{
     Counter, FileHeader, Header, Reader, Repeat, Settings, Tally, Until, merge,
 };
@@ -11,10 +13,40 @@ use seedbed_model::file::Scenario;
 
 use super::file::{self, Entry, Lines};
 use super::runner::Runner;
-use super::{HuntOptions, upgrade};
-use crate::cli::output::{OutputFile, tell};
+use super::wanted::Wanted;
+use super::{HuntArgs, finish, search, upgrade};
+use crate::cli::arguments::{Format, VerdictArgs, wildcards};
+use crate::cli::exit::Exit;
+use crate::cli::output::{OutputFile, print_as, tell};
 use crate::cli::source::Source;
 use crate::cli::{Environment, workers};
+
+const EXAMPLES: &str = "Examples:
+  seedbed merge 1.jsonl 2.jsonl 3.jsonl
+  seedbed merge 1.jsonl 2.jsonl 3.jsonl --out whole.jsonl --format json
+  seedbed merge shard-*.jsonl --of my.toml --hunt --seeds 1..1001";
+
+#[derive(Args)]
+#[command(after_help = EXAMPLES)]
+pub(in crate::cli) struct MergeOptions {
+    /// The files, in any order; * and ? are wildcards
+    #[arg(value_name = "FILE.jsonl", required = true)]
+    files: Vec<PathBuf>,
+    /// Write the whole sweep to this file
+    #[arg(long, value_name = "FILE.jsonl")]
+    out: Option<PathBuf>,
+    /// Replace the file if it exists
+    #[arg(long, requires = "out")]
+    force: bool,
+    /// The output format
+    #[arg(long, value_enum, default_value_t)]
+    format: Format,
+    #[command(flatten)]
+    verdicts: VerdictArgs,
+    /// Refuse files that are not those of `sweep` with all the arguments that follow
+    #[arg(long, value_name = "ARGUMENT", num_args = 1.., allow_hyphen_values = true)]
+    of: Vec<OsString>,
+}
 
 /// An input file whose header has been read.
 struct Shard {
@@ -23,12 +55,38 @@ struct Shard {
     lines: Lines,
 }
 
+/// Merges sweep files and prints their summary.
+pub(in crate::cli) fn merge(env: &Environment, options: &MergeOptions) -> anyhow::Result<Exit> {
+    let out = OutputFile::if_named(options.out.as_deref(), options.force)?;
+    let (paths, format) = (wildcards::expand(&options.files), options.format);
+    if !options.of.is_empty() {
+        Wanted::parse(env, &options.of)?.check(&paths)?;
+    }
+    let tally = merge_files(env, &paths, out.as_ref())?;
+    let exit = finish(env, &tally, format, options.verdicts, "")?;
+    let summary = tally.summary();
+    if let Some(seed) = summary.first_failing.filter(|_| format == Format::Text) {
+        let name = search::failure_file(&summary.scenario, Some(seed));
+        let folders = paths
+            .iter()
+            .filter_map(|it| it.parent())
+            .chain([Path::new("")]);
+        if let Some(saved) = folders.map(|it| it.join(&name)).find(|it| it.is_file()) {
+            print_as(
+                format,
+                &format!("saved as  {}, by the seed's shard\n", saved.display()),
+            )?;
+        }
+    }
+    Ok(exit)
+}
+
 /// Reads and checks all files, writes them to `out` as one file, and tallies their lines.
 ///
 /// # Errors
 /// Returns an error with the file and line if the files do not belong together, a file is
 /// incomplete, or a line is invalid. Nothing is written in that case.
-pub(super) fn merge_files(
+fn merge_files(
     env: &Environment,
     paths: &[PathBuf],
     out: Option<&OutputFile>,
@@ -142,7 +200,7 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
     let current = Header::new(&first.scenario, &text, &scenario, first.seeds, first.until);
     let settings = Settings::of(&first.scenario, &scenario, &first.settings);
     let runner = |part: &Shard| -> anyhow::Result<_> {
-        let options = part.header.hunt.as_ref().map(|scope| HuntOptions {
+        let options = part.header.hunt.as_ref().map(|scope| HuntArgs {
             hazards: scope.options(),
             strategy: file::strategy_of(part.lines.path()),
         });
@@ -197,7 +255,7 @@ fn find_scenario(env: &Environment, parts: &[Shard]) -> Option<(String, Scenario
         // The name comes from a file and could refer to a pipe or a device, which might never reach
         // end of file.
         .filter(|source| !matches!(source, Source::File(path) if !path.is_file()))
-        .find_map(|source| super::read_changed(env, &source, &parts[0].header.settings).ok())
+        .find_map(|source| env.read_changed(&source, &parts[0].header.settings).ok())
 }
 
 fn copy(

@@ -4,6 +4,7 @@
 //! The sweep logic (lines, ordering, shards and summaries) is in [`seedbed_explain::sweep`]. This
 //! module adds the threads, the files and the progress bar.
 
+mod arguments;
 mod file;
 mod merge;
 mod runner;
@@ -11,154 +12,56 @@ mod search;
 mod upgrade;
 mod wanted;
 
-use std::num::NonZeroUsize;
-use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::{Context, bail};
-use clap::{Arg, ArgAction, ArgMatches, Command, FromArgMatches};
 use seedbed_explain::sweep::{
     Counter, EffectTally, FileHeader, Gap, Header, Repeat, SeedResult, Seeds, Settings, Shard,
-    Tally, Until,
+    Tally,
 };
 use seedbed_lab::text::explore_command_for;
 use seedbed_model::file::Scenario;
 use seedbed_programs::native;
 use seedbed_session::determinism::Difference;
 
-pub(super) use self::search::{HuntOptions, SearchOptions};
-pub(super) use self::wanted::Wanted;
-use super::arguments::{self, Arguments, Enough, Format, wildcards};
+pub(super) use self::arguments::{HuntArgs, Options};
+pub(super) use self::merge::{MergeOptions, merge};
+use super::arguments::{Format, VerdictArgs};
 use super::exit::Exit;
 use super::finding;
-use super::output::{OutputFile, print_as, tell};
-use super::source::Source;
+use super::output::{print_as, tell};
 use super::{Environment, progress, workers};
 use file::{Entry, LineFile};
 use runner::Runner;
 
-/// The parameters of a requested sweep.
-#[derive(Debug)]
-pub(super) struct Request {
-    pub(super) scenario: String,
-    pub(super) seeds: Seeds,
-    pub(super) settings: Vec<String>,
-    pub(super) search: SearchOptions,
-    pub(super) jobs: Option<NonZeroUsize>,
-    pub(super) until: Until,
-    pub(super) shard: Option<Shard>,
-    pub(super) out: Option<PathBuf>,
-    pub(super) existing: Existing,
-    pub(super) repeat: Repeat,
-    pub(super) format: Format,
-}
-
-impl Request {
-    /// Reads the matches of the whole program, whose subcommand is `sweep`.
-    pub(super) fn of(matches: &ArgMatches) -> anyhow::Result<Self> {
-        let Some(arguments::Command::Sweep {
-            which,
-            seeds,
-            jobs,
-            until,
-            shard,
-            out,
-            resume,
-            force,
-            check_determinism,
-            format,
-        }) = Arguments::from_arg_matches(matches)?.command
-        else {
-            unreachable!("the command is a sweep");
-        };
-        Ok(Self {
-            scenario: which.scenario,
-            seeds,
-            settings: settings(matches),
-            search: SearchOptions::of(matches)?,
-            jobs,
-            until: match until {
-                Enough::First => Until::First,
-                Enough::All => Until::All,
-            },
-            shard,
-            out,
-            existing: match (resume, force) {
-                (true, _) => Existing::Resume,
-                (false, true) => Existing::Replace,
-                (false, false) => Existing::Keep,
-            },
-            repeat: if check_determinism {
-                Repeat::Compare
-            } else {
-                Repeat::Once
-            },
-            format,
-        })
-    }
-}
-
-/// The action to take if the output file already exists.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Existing {
-    /// Keep the file and report an error.
-    Keep,
-    /// Resume the sweep from the file.
-    Resume,
-    /// Replace the file.
-    Replace,
-}
-
-/// Adds the options of `sweep` and `merge` for which the public type of the commands can't take a field.
-pub(super) fn add_options(command: Command) -> Command {
-    if command.get_name() == "merge" {
-        return command.arg(Wanted::argument());
-    } else if command.get_name() != "sweep" {
-        return command;
-    }
-    let set = Arg::new("set")
-        .long("set")
-        .value_name("SETTING=VALUE")
-        .action(ArgAction::Append);
-    SearchOptions::add_to(
-        command.arg(set.help("Change a setting, as `run --set` does; can be repeated")),
-    )
-}
-
-/// Returns the values of `--set`, given the matches of the whole program.
-fn settings(matches: &ArgMatches) -> Vec<String> {
-    let values = matches
-        .subcommand_matches("sweep")
-        .and_then(|it| it.get_many("set"));
-    values.into_iter().flatten().cloned().collect()
-}
-
 /// Runs the sweep and prints the results.
-pub(super) fn sweep(env: &Environment, request: &Request) -> anyhow::Result<Exit> {
-    if request.out.is_none() && request.existing != Existing::Keep {
-        bail!("--resume and --force need a file: name it with --out");
-    }
-    let source = env.find(&request.scenario)?;
+pub(super) fn sweep(env: &Environment, request: &Options) -> anyhow::Result<Exit> {
+    request.check()?;
+    let source = env.find(&request.scenario.name)?;
     let name = source.name();
-    let (text, scenario) = read_changed(env, &source, &request.settings)?;
+    let (text, scenario) = env.read_changed(&source, &request.settings.set)?;
     if let Some(faults) = request.search.every_fault {
         return search::every_fault(env, request, &text, &scenario, faults);
     }
-    let mut header = Header::new(&name, &text, &scenario, request.seeds, request.until);
+    let mut header = Header::new(&name, &text, &scenario, request.seeds(), request.until());
     header.shard = request.shard.unwrap_or(Shard::WHOLE);
 
-    let jobs = workers::count(request.jobs);
+    let jobs = request.jobs.count();
     let runner = Runner {
         scenario: &scenario,
         jobs,
-        repeat: request.repeat,
-        settings: Settings::of(&name, &scenario, &request.settings),
+        repeat: if request.check_determinism {
+            Repeat::Compare
+        } else {
+            Repeat::Once
+        },
+        settings: Settings::of(&name, &scenario, &request.settings.set),
         effects: EffectTally::default(),
         hunt: hunt_options(request)?
             .map(|it| it.hunt(&scenario))
             .transpose()?,
     };
-    let mut header = runner.header(header, request.settings.clone());
+    let mut header = runner.header(header, request.settings.set.clone());
     header.counts = request.search.counts;
     if request.out.is_some() {
         header.under_test = under_test(env, &scenario)?;
@@ -242,16 +145,21 @@ pub(super) fn sweep(env: &Environment, request: &Request) -> anyhow::Result<Exit
     if let Some((hunt, seed)) = runner.hunt.as_ref().zip(failing)
         && let Some(finding) = hunt.run(seed).1
     {
-        return search::report(env, request, &summary(env, &tally, request.format), finding);
+        return search::report(
+            env,
+            request,
+            &summary(env, &tally, request.format, request.verdicts.details),
+            finding,
+        );
     }
     let seed = failing.unwrap_or(header.own_seeds().from);
     let is_irregular = match &runner.hunt {
         Some(hunt) => finding::is_irregular(&hunt.scenario(seed), seed),
         None => finding::is_irregular(&scenario, seed),
     };
-    let is_short = request.format == Format::Text && !env.wants_details;
+    let is_short = request.format == Format::Text && !request.verdicts.details;
     let example = tally.example_seed().filter(|_| is_short).map(|seed| {
-        let lab = explore_command_for(env.program(), &name, &request.settings, seed, None);
+        let lab = explore_command_for(env.program(), &name, &request.settings.set, seed, None);
         finding::example(
             &format!("Seed {seed}"),
             &scenario,
@@ -261,7 +169,13 @@ pub(super) fn sweep(env: &Environment, request: &Request) -> anyhow::Result<Exit
             &lab,
         )
     });
-    finish(env, &tally, request.format, &example.unwrap_or_default())
+    finish(
+        env,
+        &tally,
+        request.format,
+        request.verdicts,
+        &example.unwrap_or_default(),
+    )
 }
 
 /// Stops the workers of a hunt that has reached its time limit.
@@ -275,12 +189,9 @@ impl std::fmt::Display for OutOfTime {
 }
 
 /// Returns the options of a hunt. One that is resumed keeps the strategy with which it began.
-fn hunt_options(request: &Request) -> anyhow::Result<Option<HuntOptions>> {
+fn hunt_options(request: &Options) -> anyhow::Result<Option<HuntArgs>> {
     let mut options = request.search.faults.clone();
-    if let Some(path) = request
-        .out
-        .as_ref()
-        .filter(|_| request.existing == Existing::Resume)
+    if let Some(path) = request.out.as_ref().filter(|_| request.resume)
         && let Some(own) = file::strategy_of(path)
         && options.strategy.replace(own).is_some_and(|it| it != own)
     {
@@ -306,15 +217,6 @@ fn under_test(env: &Environment, scenario: &Scenario) -> anyhow::Result<Option<S
     identity.context("can't read the program under test")
 }
 
-/// Returns the text and the scenario of a source, with the settings applied.
-fn read_changed(
-    env: &Environment,
-    source: &Source,
-    settings: &[String],
-) -> anyhow::Result<(String, Scenario)> {
-    env.apply(source, &source.text()?, settings)
-}
-
 /// The starting state of a sweep, which may have been resumed from a file.
 struct Begun {
     file: Option<LineFile>,
@@ -323,7 +225,7 @@ struct Begun {
 }
 
 fn begin(
-    request: &Request,
+    request: &Options,
     header: &FileHeader,
     scenario_text: &str,
     tally: &mut Tally,
@@ -338,9 +240,8 @@ fn begin(
     let Some(path) = &request.out else {
         return Ok(from_the_beginning(None));
     };
-    if request.existing != Existing::Resume {
-        let replace = request.existing == Existing::Replace;
-        let file = file::create(path, header, replace)?;
+    if !request.resume {
+        let file = file::create(path, header, request.force)?;
         return Ok(from_the_beginning(Some(file)));
     }
     let mut resumed = file::resume(path, header, tally)?;
@@ -388,47 +289,27 @@ fn begin(
     })
 }
 
-/// Merges sweep files and prints their summary.
-pub(super) fn merge(
+pub(super) fn summary(
     env: &Environment,
-    paths: &[PathBuf],
-    wanted: Option<&Wanted>,
-    out: Option<&OutputFile>,
+    tally: &Tally,
     format: Format,
-) -> anyhow::Result<Exit> {
-    let paths = wildcards::expand(paths);
-    if let Some(wanted) = wanted {
-        wanted.check(&paths)?;
-    }
-    let tally = merge::merge_files(env, &paths, out)?;
-    let exit = finish(env, &tally, format, "")?;
-    let summary = tally.summary();
-    if let Some(seed) = summary.first_failing.filter(|_| format == Format::Text) {
-        let name = search::failure_file(&summary.scenario, Some(seed));
-        let folders = paths
-            .iter()
-            .filter_map(|it| it.parent())
-            .chain([Path::new("")]);
-        if let Some(saved) = folders.map(|it| it.join(&name)).find(|it| it.is_file()) {
-            print_as(
-                format,
-                &format!("saved as  {}, by the seed's shard\n", saved.display()),
-            )?;
-        }
-    }
-    Ok(exit)
-}
-
-pub(super) fn summary(env: &Environment, tally: &Tally, format: Format) -> String {
+    wants_details: bool,
+) -> String {
     match format {
-        Format::Text if env.wants_details => tally.to_text_for(env.program()),
+        Format::Text if wants_details => tally.to_text_for(env.program()),
         Format::Text => tally.to_short_text(env.program()),
         Format::Json => tally.to_json() + "\n",
     }
 }
 
-fn finish(env: &Environment, tally: &Tally, format: Format, example: &str) -> anyhow::Result<Exit> {
-    let mut answer = summary(env, tally, format);
+fn finish(
+    env: &Environment,
+    tally: &Tally,
+    format: Format,
+    verdicts: VerdictArgs,
+    example: &str,
+) -> anyhow::Result<Exit> {
+    let mut answer = summary(env, tally, format, verdicts.details);
     answer.insert_str(finding::split_outcome(&answer).0.len(), example);
     if let Some(command) = tally
         .hunt_command(env.program())
@@ -437,5 +318,7 @@ fn finish(env: &Environment, tally: &Tally, format: Format, example: &str) -> an
         answer += &format!("explain   {command}\n");
     }
     print_as(format, &answer)?;
-    Ok(Exit::from(tally.status()).strictly(env, tally.conclusion()))
+    Ok(verdicts
+        .strict
+        .apply(tally.status().into(), tally.conclusion()))
 }

@@ -1,175 +1,50 @@
-//! The options of `seedbed sweep` that add faults of their own: `--hunt` and `--every-fault`.
+//! `seedbed sweep --every-fault`, and the report of what it or a hunt has found.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{anyhow, ensure};
-use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser};
-use clap::parser::ValueSource;
-use clap::{ArgGroup, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use seedbed_explain::search::Finding;
 use seedbed_explain::search::every_fault::EveryFault;
-use seedbed_explain::search::hunt::{Hazard, Hunt, Strategy};
-use seedbed_explain::sweep::option_name;
 use seedbed_model::file::{self, Scenario};
 use seedbed_sim::Seed;
 
-use super::Request;
+use super::Options;
 use crate::cli::arguments::Format;
-use crate::cli::environment::{Environment, keep};
+use crate::cli::environment::Environment;
 use crate::cli::exit::Exit;
-use crate::cli::finding::{self, SHRINK_SECONDS, Saved};
+use crate::cli::finding::{self, Saved};
 use crate::cli::output::{print, print_as};
 use crate::cli::progress;
-use crate::cli::workers::{self, Many};
-
-#[derive(Args, Debug)]
-#[command(next_help_heading = "Searching for bugs")]
-pub(in crate::cli) struct SearchOptions {
-    /// Draw intense faults, and vary the network, disks, load and tuning with the seed; stop at the
-    /// first violation, then shrink and explain it [default seeds: 1..1001]
-    #[arg(long, conflicts_with_all = ["until", "check_determinism"])]
-    pub(super) hunt: bool,
-    #[command(flatten)]
-    pub(super) faults: HuntOptions,
-    /// Start no further seed of a hunt after this long; its file can still be merged or resumed
-    /// [default seeds: 1..1000000001]
-    #[arg(long, value_name = "N", requires = "hunt", value_parser = value_parser!(u64).range(1..))]
-    pub(super) seconds: Option<u64>,
-    /// Try every combination of up to K crashes and lost or late messages in a script, at one seed
-    #[arg(long, value_name = "K", value_parser = value_parser!(u8).range(1..=9))]
-    #[arg(conflicts_with_all = ["until", "shard", "out", "check_determinism"])]
-    pub(super) every_fault: Option<u8>,
-    /// Give up --every-fault as undecided after this many runs
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = 200_000,
-        requires = "every_fault",
-        conflicts_with = "hunt"
-    )]
-    max_runs: u64,
-    /// Save the failing scenario here; no file is replaced [default: SCENARIO-failure.toml, or
-    /// SCENARIO-failure-SEED.toml for a shard]
-    #[arg(long, value_name = "FILE.toml", requires = "search")]
-    save: Option<PathBuf>,
-    /// Stop shrinking after this long; 0 saves the run as it was found
-    #[arg(long, value_name = "N", default_value_t = SHRINK_SECONDS, requires = "search")]
-    shrink_seconds: u64,
-    /// Store the seeds that pass as counts, which keeps a file small; measures then have no distributions
-    #[arg(long, requires = "out", help_heading = None::<&str>)]
-    pub(super) counts: bool,
-    #[arg(skip)]
-    has_seeds: bool,
-}
-
-// The options of every command that has `--hunt`. A doc comment would replace the command's own.
-#[derive(Args, Clone, Debug, Default)]
-pub(in crate::cli) struct HuntOptions {
-    /// Also hunt with these faults, which few designs tolerate; can be repeated
-    #[arg(
-        long = "with",
-        value_name = "FAULTS",
-        requires = "hunt",
-        value_delimiter = ','
-    )]
-    #[arg(value_parser = one_of(Hazard::OPTIONAL, option_name))]
-    pub(super) hazards: Vec<Hazard>,
-    /// How a hunt turns seeds into faults [default: aimed, or that of a resumed file]
-    #[arg(long, requires = "hunt", value_parser = one_of(Strategy::ALL, |it| it.name().to_owned()))]
-    pub(super) strategy: Option<Strategy>,
-}
-
-fn one_of<T: Copy + Send + Sync>(
-    all: &'static [T],
-    name: fn(T) -> String,
-) -> impl TypedValueParser<Value = T> {
-    let names = all.iter().map(|it| keep(name(*it)).as_str());
-    PossibleValuesParser::new(names).map(move |given| {
-        *all.iter()
-            .find(|it| name(**it) == given)
-            .expect("it is possible")
-    })
-}
-
-impl HuntOptions {
-    pub(in crate::cli) fn hunt(&self, scenario: &Scenario) -> anyhow::Result<Hunt> {
-        let mut hunt = Hunt::new(scenario).strategy(self.strategy.unwrap_or_default());
-        for &hazard in &self.hazards {
-            hunt = hunt
-                .with(hazard)
-                .map_err(|why| anyhow!("--with {}: {why}", option_name(hazard)))?;
-        }
-        Ok(hunt)
-    }
-}
-
-impl SearchOptions {
-    pub(super) fn add_to(command: Command) -> Command {
-        Self::augment_args(command)
-            .group(ArgGroup::new("search").args(["hunt", "every_fault"]))
-            .mut_args(|arg| {
-                if arg.get_id() == "seeds" {
-                    arg.required(false)
-                        .required_unless_present("search")
-                        .default_value_if("seconds", ArgPredicate::IsPresent, "1..1000000001")
-                        .default_value_if("hunt", "true", "1..1001")
-                        .default_value_if("every_fault", ArgPredicate::IsPresent, "1..2")
-                } else {
-                    arg
-                }
-            })
-    }
-
-    /// Reads the options from the matches of the whole program.
-    pub(in crate::cli) fn of(matches: &ArgMatches) -> anyhow::Result<Self> {
-        let matches = matches
-            .subcommand_matches("sweep")
-            .expect("the command is a sweep");
-        let options = Self::from_arg_matches(matches)?;
-        if let Some(folder) = options.save.as_deref().and_then(Path::parent) {
-            ensure!(
-                Path::new(".").join(folder).is_dir(),
-                "--save: there is no folder {}",
-                folder.display()
-            );
-        }
-        Ok(Self {
-            has_seeds: matches.value_source("seeds") == Some(ValueSource::CommandLine),
-            ..options
-        })
-    }
-}
+use crate::cli::workers::Many;
 
 /// Runs `--every-fault` on a scenario whose file has `text`.
 pub(super) fn every_fault(
     env: &Environment,
-    request: &Request,
+    request: &Options,
     text: &str,
     scenario: &Scenario,
     faults: u8,
 ) -> anyhow::Result<Exit> {
-    let name = &request.scenario;
+    let name = &request.scenario.name;
     ensure!(
-        request.seeds.count() == 1,
+        request.seeds.is_none_or(|seeds| seeds.count() == 1),
         "--every-fault takes one seed, as in --seeds 7..8"
     );
-    let seed = if request.search.has_seeds {
-        Seed(request.seeds.from)
-    } else {
-        file::seed_of(text)
-    };
+    let seed = request
+        .seeds
+        .map_or_else(|| file::seed_of(text), |seeds| Seed(seeds.from));
     let search = EveryFault::new(scenario, seed)
         .map_err(|why| anyhow!("{name}: --every-fault {why}; use --hunt for this scenario"))?;
     ensure!(
         !finding::is_irregular(scenario, seed.0),
         "--every-fault needs runs that repeat"
     );
-    let (bar, workers) = (progress::search(), Many::new(workers::count(request.jobs))?);
+    let (bar, workers) = (progress::search(), Many::new(request.jobs.count())?);
     let mut searched = search.search(faults.into(), request.search.max_runs, &workers, &|runs| {
         bar.set_position(runs);
     });
     bar.finish_and_clear();
-    searched.settings.clone_from(&request.settings);
+    searched.settings.clone_from(&request.settings.set);
     let summary = match request.format {
         Format::Text => searched.to_text(name),
         Format::Json => format!(
@@ -186,7 +61,7 @@ pub(super) fn every_fault(
         .undecided
         .as_ref()
         .map_or(Exit::Done, |_| Exit::Undecided);
-    Ok(exit.strictly(env, searched.conclusion()))
+    Ok(request.verdicts.strict.apply(exit, searched.conclusion()))
 }
 
 /// Returns the default name of the file in which a failure of `scenario` is saved.
@@ -202,12 +77,15 @@ pub(super) fn failure_file(scenario: &str, seed: Option<u64>) -> PathBuf {
 /// Prints the summary of a search, and then shrinks, saves and explains its finding.
 pub(super) fn report(
     env: &Environment,
-    request: &Request,
+    request: &Options,
     summary: &str,
     finding: Finding,
 ) -> anyhow::Result<Exit> {
     // Shards that share a folder would otherwise number their files in the order in which they end.
-    let name = failure_file(&request.scenario, request.shard.map(|_| finding.seed.0));
+    let name = failure_file(
+        &request.scenario.name,
+        request.shard.map(|_| finding.seed.0),
+    );
     let path = request.search.save.clone().unwrap_or(name);
     // Other commands would look for a bare name in the catalog.
     let path = if path.extension().is_some_and(|it| it == "toml") {
@@ -221,7 +99,7 @@ pub(super) fn report(
     }
     let saved = Saved::new(
         env,
-        &request.scenario,
+        &request.scenario.name,
         finding,
         &path,
         request.search.shrink_seconds,
@@ -230,7 +108,7 @@ pub(super) fn report(
     print_as(
         request.format,
         &match request.format {
-            Format::Text => saved.to_text(env, rest),
+            Format::Text => saved.to_text(env, rest, request.verdicts.details),
             Format::Json => saved.add_to_json(env, summary),
         },
     )?;

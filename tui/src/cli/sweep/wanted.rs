@@ -4,66 +4,52 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use anyhow::{bail, ensure};
-use clap::{Arg, ArgMatches, value_parser};
 use seedbed_explain::sweep::{EffectTally, FileHeader, Header, Reader, Repeat, Settings};
 
 use super::file::{self, Entry, Lines};
 use super::runner::Runner;
-use super::{Request, read_changed, under_test};
+use super::{Options, under_test};
+use crate::cli::command::Command;
 use crate::cli::{Environment, help, program};
 
 /// The sweep that was asked for, with the program that it names.
-pub(in crate::cli) struct Wanted {
+pub(super) struct Wanted {
     env: Environment,
-    request: Request,
+    request: Options,
 }
 
 impl Wanted {
-    pub(super) fn argument() -> Arg {
-        Arg::new("of")
-            .long("of")
-            .value_name("ARGUMENT")
-            .value_parser(value_parser!(OsString))
-            .num_args(1..)
-            .allow_hyphen_values(true)
-            .help("Refuse files that are not those of `sweep` with all the arguments that follow")
-    }
-
-    /// Reads the option from the matches of the whole program, if it is given.
-    pub(in crate::cli) fn of(
-        env: &Environment,
-        matches: &ArgMatches,
-    ) -> anyhow::Result<Option<Self>> {
-        let merge = matches.subcommand_matches("merge");
-        let Some(words) = merge.and_then(|it| it.get_many::<OsString>("of")) else {
-            return Ok(None);
-        };
+    /// Parses the `words` that follow the option.
+    pub(super) fn parse(env: &Environment, words: &[OsString]) -> anyhow::Result<Self> {
         // Some options of a sweep need a file. Nothing is written to it.
         let start = ["seedbed", "sweep", "--out=-"].map(OsString::from);
-        let words = Vec::from_iter(start.into_iter().chain(words.cloned()));
-        let matches = help::parse(env.base.program(), words).map_err(|error| {
+        let words = start.iter().chain(words).cloned();
+        let line = help::parse(env.base.program(), words).map_err(|error| {
             anyhow::anyhow!(
                 "--of: {}",
                 error.to_string().trim_start_matches("error: ").trim_end()
             )
         })?;
         let mut env = Environment::from(env.base);
-        program::configure(&mut env, &matches)?;
-        let request = Request::of(&matches)?;
-        Ok(Some(Self { env, request }))
+        line.configure(&mut env)?;
+        let Some(Command::Sweep(request)) = line.command else {
+            unreachable!("the command is a sweep");
+        };
+        request.check()?;
+        Ok(Self { env, request })
     }
 
     /// Fails unless each file is a shard that this sweep would write now.
     pub(super) fn check(&self, paths: &[PathBuf]) -> anyhow::Result<()> {
         let Self { env, request } = self;
-        let source = env.find(&request.scenario)?;
-        let (text, scenario) = read_changed(env, &source, &request.settings)?;
+        let source = env.find(&request.scenario.name)?;
+        let (text, scenario) = env.read_changed(&source, &request.settings.set)?;
         let header = Header::new(
             &source.name(),
             &text,
             &scenario,
-            request.seeds,
-            request.until,
+            request.seeds(),
+            request.until(),
         );
         let program = under_test(env, &scenario)?;
         for path in paths {
@@ -74,7 +60,7 @@ impl Wanted {
                 scenario: &scenario,
                 jobs: 1,
                 repeat: Repeat::Once,
-                settings: Settings::of(&source.name(), &scenario, &request.settings),
+                settings: Settings::of(&source.name(), &scenario, &request.settings.set),
                 effects: EffectTally::default(),
                 hunt: request
                     .search
@@ -82,7 +68,7 @@ impl Wanted {
                     .then(|| faults.hunt(&scenario))
                     .transpose()?,
             };
-            let mut wanted = runner.header(header.clone(), request.settings.clone());
+            let mut wanted = runner.header(header.clone(), request.settings.set.clone());
             (wanted.counts, wanted.under_test) = (request.search.counts, program.clone());
 
             let (name, mut lines) = (path.display(), Lines::open(path)?);

@@ -1,20 +1,17 @@
 //! The arguments of `seedbed test`, which has the names and defaults of Maelstrom's.
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::builder::PossibleValuesParser;
-use clap::{Args, Command, ValueEnum, value_parser};
+use clap::{Args, ValueEnum, value_parser};
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_explain::sweep::Seeds;
 use seedbed_model::families::Program;
 use seedbed_model::file::CLIENTS_MAX;
 
-use crate::cli::arguments::{Format, ReportLayout, Seed};
-use crate::cli::program::{HEADING, ProgramOptions};
+use crate::cli::arguments::{Format, JobsArgs, ReportLayout, SeedArgs, described};
+use crate::cli::program::{HEADING, ProgramArgs};
 use crate::cli::workers;
-
-pub(in crate::cli) const NAME: &str = "test";
 
 const EXAMPLES: &str = "Examples:
   seedbed test -w echo --bin ./echo.py --node-count 1 --time-limit 10
@@ -29,14 +26,18 @@ const FAULTS: &str = "Network and faults";
 const OUTPUT: &str = "Output";
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+#[command(mut_args = described("jobs", workers::help("The number of seeds that run in parallel")))]
+#[command(after_help = EXAMPLES)]
+#[command(mut_arg("bin", |bin| bin.required(true)))]
+#[command(mut_arg("servers", |servers| servers.hide(true)))]
+pub(in crate::cli) struct Arguments {
     #[command(flatten)]
-    pub(super) program: ProgramOptions,
+    pub(super) program: ProgramArgs,
     /// More arguments for the program
     #[arg(value_name = "ARGUMENT", help_heading = HEADING)]
     pub(super) trailing: Vec<String>,
     #[command(flatten)]
-    pub(super) seed: Seed,
+    pub(super) seed: SeedArgs,
     /// Run the seeds from A up to but excluding B, and save the first run that fails
     #[arg(long, value_name = "A..B", conflicts_with_all = ["seed", "test_count"])]
     pub(super) seeds: Option<Seeds>,
@@ -48,12 +49,12 @@ pub(super) struct Arguments {
     #[arg(long, conflicts_with = "availability")]
     pub(super) hunt: bool,
     #[command(flatten)]
-    pub(super) hunt_options: crate::cli::sweep::HuntOptions,
+    pub(super) hunt_options: crate::cli::sweep::HuntArgs,
     /// Stop shrinking after this long; 0 saves the run as it was found
     #[arg(long, value_name = "N", default_value_t = crate::cli::finding::SHRINK_SECONDS, requires = "hunt")]
     pub(super) shrink_seconds: u64,
-    #[arg(long, value_name = "N", help = workers::help("The number of seeds that run in parallel"))]
-    pub(super) jobs: Option<NonZeroUsize>,
+    #[command(flatten)]
+    pub(super) jobs: JobsArgs,
 
     /// The requests that the program serves
     #[arg(short, long, default_value = "lin-kv", value_parser = words("workload"), help_heading = LOAD)]
@@ -145,7 +146,7 @@ impl Arguments {
 
     /// Returns the seeds to sweep, or `None` for a single run.
     pub(super) fn seed_range(&self) -> Option<Seeds> {
-        let from = self.seed.seed;
+        let from = self.seed.or_default();
         let counted = self
             .test_count
             .or(self.hunt.then_some(500))
@@ -191,15 +192,6 @@ pub(super) enum Nemesis {
     Clock,
     /// No faults
     None,
-}
-
-pub(in crate::cli) fn command() -> Command {
-    Arguments::augment_args(Command::new(NAME))
-        .about("Test your own program, in any language, as Maelstrom does")
-        .long_about(None)
-        .after_help(EXAMPLES)
-        .mut_arg("bin", |it| it.required(true))
-        .mut_arg("servers", |it| it.hide(true))
 }
 
 fn words(setting: &str) -> PossibleValuesParser {

@@ -59,23 +59,18 @@ pub(super) fn hunt(
         }
     };
     let (bar, mut failure) = (progress::bar(seeds.count(), 0), None);
-    let hunted = workers::run_all(
-        (seeds, Until::First),
-        workers::count(arguments.jobs),
-        run,
-        |it| {
-            ensure!(it.has_started, "{}", it.result.line.ended);
-            tally.add_file_line(&it.result.line);
-            failure = it.failure;
-            bar.inc(1);
-            Ok(())
-        },
-    );
+    let hunted = workers::run_all((seeds, Until::First), arguments.jobs.count(), run, |it| {
+        ensure!(it.has_started, "{}", it.result.line.ended);
+        tally.add_file_line(&it.result.line);
+        failure = it.failure;
+        bar.inc(1);
+        Ok(())
+    });
     bar.finish_and_clear();
     hunted?;
 
     let exit = Exit::from(tally.status());
-    let summary = sweep::summary(env, &tally, Format::Text);
+    let summary = sweep::summary(env, &tally, Format::Text, arguments.layout.details);
     let (outcome, rest) = split_outcome(&summary);
     let Some((finding, record)) = failure else {
         print_as(
@@ -127,7 +122,7 @@ pub(super) fn hunt(
         &match arguments.format {
             Format::Text => format!(
                 "{outcome}{}whole run {}\n\n{}",
-                saved.to_text(env, rest),
+                saved.to_text(env, rest, arguments.layout.details),
                 path.display(),
                 conclusion(exit)
             ),

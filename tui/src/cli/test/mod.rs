@@ -16,7 +16,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::ensure;
-use clap::{ArgMatches, FromArgMatches};
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_explain::search::why;
@@ -28,7 +27,7 @@ use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 use seedbed_text::visible;
 
-pub(super) use arguments::{NAME, command};
+pub(super) use arguments::Arguments;
 
 use super::arguments::Format;
 use super::exit::Exit;
@@ -36,7 +35,7 @@ use super::finding::split_outcome;
 use super::output::{self, print_as, tell};
 use super::{Environment, program, progress, workers};
 use crate::crash;
-use arguments::{Arguments, Nemesis};
+use arguments::Nemesis;
 use folder::{Contents, HISTORY_FILE, LOGS_FOLDER, SCENARIO_FILE};
 
 /// A run, and the record that lets it be repeated in either tier.
@@ -48,8 +47,7 @@ struct Run {
     files: Vec<(PathBuf, Vec<u8>)>,
 }
 
-pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Exit> {
-    let mut arguments = Arguments::from_arg_matches(matches)?;
+pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Result<Exit> {
     arguments
         .program
         .bin_arguments
@@ -76,7 +74,7 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
         .transpose()?;
     let seed = swept
         .as_ref()
-        .map_or(arguments.seed.seed, |(_, worst)| worst.seed);
+        .map_or(arguments.seed.or_default(), |(_, worst)| worst.seed);
     crash::watch(SCENARIO_FILE, seed);
     let (session, run) = run(env, &scenario, seed);
     let mut report = session.narrated_report();
@@ -139,15 +137,14 @@ pub(super) fn test(env: &Environment, matches: &ArgMatches) -> anyhow::Result<Ex
         }
         (Format::Text, summary) => {
             let shows_run = summary.is_none() || run.exit != Exit::Done;
-            let summary =
-                summary.map(
-                    |tally| match super::sweep::summary(env, &tally, Format::Text) {
-                        text if shows_run && !env.wants_details => {
-                            split_outcome(&text).0.to_owned() + "\n"
-                        }
-                        text => text + "\n",
-                    },
-                );
+            let summary = summary.map(|tally| {
+                match super::sweep::summary(env, &tally, Format::Text, arguments.layout.details) {
+                    text if shows_run && !arguments.layout.details => {
+                        split_outcome(&text).0.to_owned() + "\n"
+                    }
+                    text => text + "\n",
+                }
+            });
             let run_text = shows_run.then(|| report_text(env, &report, &path, &arguments));
             String::from_iter(summary.into_iter().chain(run_text)) + conclusion(run.exit)
         }
@@ -219,12 +216,7 @@ fn sweep(
         bar.inc(1);
         Ok(())
     };
-    let swept = workers::run_all(
-        (seeds, Until::All),
-        workers::count(arguments.jobs),
-        run_seed,
-        take,
-    );
+    let swept = workers::run_all((seeds, Until::All), arguments.jobs.count(), run_seed, take);
     bar.finish_and_clear();
     swept?;
     let worst = worst.into_inner().unwrap_or_else(PoisonError::into_inner);

@@ -37,8 +37,7 @@ use seedbed_workbench::Script;
 use self::input::Input;
 use self::model::{Model, Schema, Status};
 use self::update::{Effect, update};
-use crate::cli::arguments::parse_size;
-use crate::cli::draw::encode_screen;
+use crate::cli::draw::{by_name, encode_cells};
 use crate::cli::explore::preferred_theme;
 use seedbed_lab::layout::{SMALLEST, Size};
 use seedbed_lab::theme::Theme;
@@ -62,7 +61,12 @@ pub(super) struct Options {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["compare", "explain", "format"])]
     pub(super) picture: Option<PathBuf>,
     /// The size of the picture in columns and lines
-    #[arg(long, value_name = "WIDTHxHEIGHT", default_value = "120x40", value_parser = parse_size, requires = "picture")]
+    #[arg(
+        long,
+        value_name = "WIDTHxHEIGHT",
+        default_value = "120x40",
+        requires = "picture"
+    )]
     size: Size,
     /// Keys to press before drawing the picture; ⏎ stands for Enter, ⇥ for Tab and ⎋ for Esc
     #[arg(long, value_name = "KEYS", requires = "picture")]
@@ -119,10 +123,10 @@ pub(super) fn picture(
         }
     }
     press(&mut model, database, options.keys.as_deref().unwrap_or(""));
-    encode_screen(
+    encode_cells(
         &draw::screen(&model),
         "The query screen",
-        options.picture.as_deref(),
+        by_name(options.picture.as_deref()),
     )
 }
 
