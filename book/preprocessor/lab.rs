@@ -129,7 +129,7 @@ impl Lab for Catalog {
         let (name, seed) = (run.file_name(), Seed(run.seed.unwrap_or(DEFAULT_SEED)));
         let scenario = self.scenario(edited, &name)?;
         let open = |keep| session::open(&name, scenario.clone(), seed, keep);
-        let mut report = open(Keep::Digest).narrated_report();
+        let mut report = open(Keep::Digest).report();
         let lab = seedbed_lab::text::explore_command(&name, &[], seed.0, None);
         why::explain(&mut report, &scenario, &|| open(Keep::Everything), &lab);
         check_expectations(run, &report)?;
@@ -148,7 +148,7 @@ impl Lab for Catalog {
     fn misses_expectation(&self, run: &Run) -> Result<bool, String> {
         let edited = (run.scenario.as_str(), run.change.as_ref());
         let session = self.open(edited, &run.file_name(), run.seed, Keep::Digest)?;
-        Ok(!session.narrated_report().expectations_hold())
+        Ok(!session.report().expectations_hold())
     }
 
     fn show(&self, scenario: &str) -> Result<String, String> {
@@ -216,11 +216,11 @@ fn check_expectations(run: &Run, report: &Report) -> Result<(), String> {
     let expected = run.expect_met.or(run.change.is_none().then_some(true));
     match (expected, report.expectations_hold()) {
         (Some(true), false) => {
-            let unmet: Vec<&str> = report
+            let unmet: Vec<String> = report
                 .expectations
                 .iter()
-                .filter(|it| it.met != Some(true))
-                .map(|it| it.expect.as_str())
+                .filter(|it| it.met() != Some(true))
+                .map(ToString::to_string)
                 .collect();
             Err(format!(
                 "the run does not meet its expectations ({}); write expect=unmet if that is intended",

@@ -90,7 +90,7 @@ pub(crate) fn rerun(arguments: &[&str]) -> Result<String, String> {
     let [mut before, mut after] = [&original, &changed].map(|it| open(it, Keep::Digest));
     before.run_to_end();
     after.run_to_end();
-    let mut report = after.narrated_report();
+    let mut report = after.report();
     let lab = seedbed_lab::text::explore_command(&name, &settings, seed.unwrap_or(1), None);
     why::explain(
         &mut report,
@@ -104,12 +104,9 @@ pub(crate) fn rerun(arguments: &[&str]) -> Result<String, String> {
     );
     let old = Figures::with_subject(&*before, &subject, about, about);
     let new = Figures::with_subject(&*after, &subject, about, changed.scenario());
-    report.report.set_bounds_aside();
-    let run = Effects::between(&old, &new).add_to(ChangedRun::narrated(
-        &before.outcome(),
-        report,
-        &settings,
-    ));
+    report.set_bounds_aside();
+    let run =
+        Effects::between(&old, &new).add_to(ChangedRun::new(&before.outcome(), report, &settings));
 
     let options = lab.split_once(&name).map_or("", |it| it.1);
     let options = if seed.is_none() {

@@ -35,7 +35,7 @@ pub(crate) fn table(text: &str, seed: Seed) -> Result<String, String> {
             _ => "–".to_owned(),
         };
         let has_settled = report.verdicts.iter().find(|it| it.check == "convergence");
-        let differing = match has_settled.and_then(|it| it.holds) {
+        let differing = match has_settled.and_then(|it| it.ruling()) {
             Some(_) => grouped(report.divergence.map_or(0, |it| it.keys)),
             None => "it stopped".to_owned(),
         };

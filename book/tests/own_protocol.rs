@@ -174,7 +174,7 @@ fn commands_for_built_in_scenarios_start_this_program() {
 fn a_report_from_the_library_has_a_command_for_this_program() {
     let mut session = session::open(NAME, parse(UNSYNCED), Seed(16), Keep::Digest);
     session.run_to_end();
-    let text = session.narrated_report().to_short_text(100);
+    let text = session.report().to_short_text(100);
     assert!(
         text.contains(&format!("{CARGO_RUN}explore {NAME}")),
         "{text}"

@@ -50,7 +50,8 @@ fn an_exported_history_is_judged_as_the_run_was() {
         let mut compared = 0;
         for verdict in &report.verdicts {
             // A history includes neither the checks' parameters nor the replicas' final contents.
-            let judge_of = checkers::find(&verdict.check).filter(|it| !it.sees_contents());
+            let judge_of = (verdict.check.plain_name().and_then(checkers::find))
+                .filter(|it| !it.sees_contents());
             let Some(judge_of) = judge_of else {
                 continue;
             };
@@ -63,9 +64,9 @@ fn an_exported_history_is_judged_as_the_run_was() {
             };
             // Only a run checks the sessions of sets, lists and counters, which it starts empty.
             let is_only_for_runs = has_objects && object_sessions::CHECKS.contains(&judge_of.name);
-            let is_untested = verdict.reason.is_some();
+            let is_untested = verdict.reason().is_some();
             if holds.is_some() || !(is_only_for_runs || is_untested) {
-                assert_eq!(holds, verdict.holds, "{}: {}", entry.name, verdict.check);
+                assert_eq!(holds, verdict.ruling(), "{}: {}", entry.name, verdict.check);
             }
             compared += 1;
         }
@@ -91,15 +92,11 @@ fn a_run_is_shrunk_whatever_check_is_asked_for_and_on_whatever_terms() {
         ),
     ] {
         let small = shrunk(name, keep).unwrap_or_else(|error| panic!("{name}: {error}"));
-        assert_eq!(small.label(), label);
+        assert_eq!(small.check, label);
         assert!(small.after.operations < small.before.operations, "{name}");
         let again = run(&small.to_toml(), 77);
         assert!(again.expectations_hold(), "{}", again.to_text());
-        let told: Vec<&str> = again
-            .expectations
-            .iter()
-            .map(|it| it.expect.as_str())
-            .collect();
+        let told: Vec<String> = again.expectations.iter().map(ToString::to_string).collect();
         assert_eq!(told, [format!("{label} is violated")]);
     }
     let error = shrunk("ddia/9-1", "no-split-brain")

@@ -515,7 +515,8 @@ fn the_culprit_of_each_catalog_anomaly_is_named_and_its_story_ends_with_the_reas
         let mut verdicts = report.verdicts.iter();
         let verdict = verdicts
             .find(|it| it.check == check)
-            .expect("it was asked for");
+            .and_then(|it| it.violation())
+            .expect("it is violated");
         assert!(
             verdict.summary.starts_with(summary),
             "{name}: {}",
@@ -553,15 +554,25 @@ fn what_falls_in_the_catalog_says_what_would_have_been_legal() {
     ] {
         let report = run(text(name), 1);
         let verdict = report.verdicts.iter().find(|it| it.check == check);
-        let story = verdict.expect("it is judged").story.join("\n");
+        let story = verdict
+            .and_then(|it| it.violation())
+            .expect("it is violated")
+            .story
+            .join("\n");
         assert!(story.contains(legal), "{name}, {check}:\n{story}");
         let counted = {
             let scenario = file::parse("catalog.toml", text(name)).expect("it is sound");
             session::open("catalog.toml", scenario, Seed(1), Keep::Digest).outcome()
         };
-        let outcome = |report: &Report| -> Vec<(String, Option<bool>, u64)> {
+        let outcome = |report: &Report| -> Vec<(String, Option<bool>, Option<u64>)> {
             let verdicts = report.verdicts.iter();
-            let told = verdicts.map(|it| (it.check.clone(), it.holds, it.violations));
+            let told = verdicts.map(|it| {
+                (
+                    it.check.to_string(),
+                    it.ruling(),
+                    it.violation().map(|it| it.count),
+                )
+            });
             told.collect()
         };
         assert_eq!(
@@ -752,7 +763,7 @@ fn every_anomaly_of_the_catalog_names_its_culprit() {
         let history = session.history();
         let mut seen = BTreeSet::new();
         for finding in session.findings() {
-            if !seen.insert(finding.guarantee.clone()) {
+            if !seen.insert(finding.guarantee.to_string()) {
                 continue;
             }
             told += &format!(

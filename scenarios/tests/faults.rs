@@ -73,5 +73,5 @@ fn a_leader_with_an_empty_disk_loses_what_it_acknowledged() {
     );
     let mut verdicts = report.verdicts.iter();
     let durability = verdicts.find(|verdict| verdict.check == "durability");
-    assert_ne!(durability.expect("it is judged").holds, Some(true));
+    assert_ne!(durability.expect("it is judged").ruling(), Some(true));
 }

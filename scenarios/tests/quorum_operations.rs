@@ -201,7 +201,7 @@ fn with_sloppy_quorums_a_tombstone_stays_until_every_replica_has_it() {
     ] {
         let text = with(&text, assignments);
         assert_eq!(last_read(&text), None, "{assignments:?}");
-        let story = finished(&text, 1).narrated_report().to_text();
+        let story = finished(&text, 1).report().to_text();
         assert!(story.contains("removes the tombstone of cart"), "{story}");
     }
     assert_eq!(

@@ -53,7 +53,7 @@ fn checks_that_need_unique_values_reach_no_verdict() {
     for check in ["durability", "read-your-writes-in-real-time"] {
         assert_eq!(holds(&report, check), None, "{check}");
     }
-    assert!(report.verdicts.iter().all(|it| it.holds != Some(false)));
+    assert!(report.verdicts.iter().all(|it| it.ruling() != Some(false)));
 }
 
 #[test]

@@ -71,7 +71,7 @@ fn figure_5_10_shows_its_quorums_the_stale_replica_and_the_repair() {
     );
     let highlights: Vec<_> = session.highlights().iter().map(|it| it.title).collect();
     assert_eq!(highlights, ["stale answer", "repair"]);
-    let report = session.narrated_report();
+    let report = session.report();
     assert!(
         report
             .to_short_text(100)

@@ -65,7 +65,7 @@ fn reports_show_records_versions_queues_and_load() {
         ),
         (OVERLOAD, &["Load", "Queues"]),
     ] {
-        let report = finished(source, 1).narrated_report();
+        let report = finished(source, 1).report();
         for title in titles {
             writeln!(out, "{}", report.part_text(title, 80).expect(title)).unwrap();
         }
@@ -108,7 +108,7 @@ fn repeated_events_take_one_line_and_a_few_highlights() {
         highlights.iter().filter(|it| it.title == "retried").count(),
         5
     );
-    let story = session.narrated_report().story;
+    let story = session.report().story;
     assert_eq!(
         story
             .iter()

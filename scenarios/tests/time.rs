@@ -42,7 +42,7 @@ fn an_anomaly_that_only_the_whole_run_shows_is_found_at_its_end() {
     let fallen: Vec<String> = session
         .findings()
         .iter()
-        .map(|it| it.guarantee.clone())
+        .map(|it| it.guarantee.to_string())
         .collect();
     assert_eq!(fallen, ["consistent-prefix"]);
     assert!(!session.run_to_anomaly(), "it is found once");

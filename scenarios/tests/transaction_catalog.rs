@@ -88,7 +88,7 @@ fn suggestions_change_the_values_and_waits_as_described() {
         let set = &scenario.suggestions[suggestion].set;
         let (_, changed) = edit::apply(&name, text(&name), set).expect("a valid change");
         let run = session::open(&name, changed, Seed(1), Keep::Digest);
-        let report = run.narrated_report().to_text();
+        let report = run.report().to_text();
         let words: Vec<&str> = report.split_whitespace().collect();
         assert!(words.join(" ").contains(effect), "{effect}:\n{report}");
     }

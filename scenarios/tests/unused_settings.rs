@@ -244,6 +244,6 @@ fn an_engine_that_never_syncs_loses_writes_or_is_refused() {
             .verdicts
             .iter()
             .find(|verdict| verdict.check == "durability");
-        assert_eq!(durability.unwrap().holds, Some(false), "{protocol}");
+        assert_eq!(durability.unwrap().ruling(), Some(false), "{protocol}");
     }
 }

@@ -37,7 +37,7 @@ fn fits(scenario: &Scenario, seed: Seed, planted: Planted, check: &str) -> bool 
     let report = run.report();
     let count = report.operations;
     let mut verdicts = report.verdicts.iter();
-    let falls = verdicts.any(|verdict| verdict.check == check && verdict.holds == Some(false));
+    let falls = verdicts.any(|verdict| verdict.check == check && verdict.is_violated());
     falls && count.ok + count.fail + count.info == OPERATIONS
 }
 

@@ -7,8 +7,9 @@
 //!   ├─ clients are busy ───────────────────┤            └─ a fork: all crash, and the others come back
 //! ```
 
+use seedbed_checkers::checkers::{Expectation, ExpectedVerdict};
 use seedbed_checkers::history::{Completion, Operation};
-use seedbed_model::file::model::{Expectation, ExpectedVerdict, TimedFault};
+use seedbed_model::file::model::TimedFault;
 use seedbed_model::file::{self, Scenario};
 use seedbed_model::nemesis;
 use seedbed_model::promises::{Copies, Mode, Step};
@@ -254,7 +255,7 @@ impl Outcome {
         let verdict = verdicts.find(|verdict| verdict.check == check);
         verdict
             .unwrap_or_else(|| panic!("{check} was not asked"))
-            .holds
+            .ruling()
     }
 
     /// Returns instructions for reproducing the run.

@@ -51,9 +51,9 @@ fn every_scenario_of_the_catalog_comes_out_as_before() {
         )
         .unwrap();
         for verdict in &report.verdicts {
-            let says = match verdict.holds {
+            let says = match verdict.ruling() {
                 Some(true) => "holds".to_owned(),
-                Some(false) => format!("violated {} times", verdict.violations),
+                Some(false) => format!("violated {} times", verdict.violation().unwrap().count),
                 None => "not judged".to_owned(),
             };
             writeln!(told, "  {} {says}", verdict.check).unwrap();

@@ -67,6 +67,6 @@ fn each_component_has_its_own_sections() {
 fn components_converge_although_their_data_differs() {
     let report = at(0).report();
     let convergence = report.verdicts.iter().find(|it| it.check == "convergence");
-    assert_eq!(convergence.expect("a default check").holds, Some(true));
+    assert_eq!(convergence.expect("a default check").ruling(), Some(true));
     assert!(report.failovers.is_empty());
 }

@@ -3,7 +3,7 @@
 use seedbed_explain::experiment::Variant;
 use seedbed_explain::search::why;
 use seedbed_model::catalog::{self, CATALOG};
-use seedbed_report::{Conclusion, NarratedReport};
+use seedbed_report::{Conclusion, Report};
 use seedbed_session::Keep;
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
@@ -44,8 +44,8 @@ pub(crate) fn variant(text: &str, assignments: &[&str]) -> Variant {
     (variant.with_settings(&assignments)).unwrap_or_else(|error| panic!("{error}"))
 }
 
-pub(crate) fn explained(variant: &Variant) -> NarratedReport {
-    let mut report = variant.open(Seed(1), Keep::Digest).narrated_report();
+pub(crate) fn explained(variant: &Variant) -> Report {
+    let mut report = variant.open(Seed(1), Keep::Digest).report();
     let open = || variant.open(Seed(1), Keep::Everything);
     why::explain_file(
         &mut report,
@@ -124,7 +124,10 @@ fn an_order_of_steps_that_only_dodges_the_crash_is_no_cure() {
     let original = variant(DUAL_WRITE, &[]);
     let reordered = r#"services.shop.handlers.order=["compute 50ms", "publish q", "write db"]"#;
     let dodges = variant(DUAL_WRITE, &[reordered]).open(Seed(1), Keep::Digest);
-    assert!((dodges.outcome().verdicts.iter()).all(|it| it.holds != Some(false) && !it.undecided));
+    assert!(
+        (dodges.outcome().verdicts.iter())
+            .all(|it| it.ruling() != Some(false) && !it.is_undecided())
+    );
     assert!(!explained(&original).diagnoses.is_empty());
     assert!(
         cures(&original)

@@ -2,7 +2,7 @@
 //! prevent them.
 
 use seedbed_checkers::history::{Completion, Function, Operation};
-use seedbed_report::{Report, VerdictReport};
+use seedbed_report::{Report, VerdictReport, Violation};
 use seedbed_session::{Keep, Session};
 use seedbed_tests::runs::{changed, open, open_text};
 
@@ -17,12 +17,12 @@ fn verdict<'a>(report: &'a Report, check: &str) -> &'a VerdictReport {
 
 /// Describes a witness's operations, such as `write Sounds good!` and `read nothing`, each with the
 /// replica that responded.
-fn witness_operations(verdict: &VerdictReport) -> Vec<(String, &str)> {
+fn witness_operations(violation: &Violation) -> Vec<(String, &str)> {
     let operation = |one: &seedbed_report::WitnessOperation| {
         let value = one.value.as_deref().unwrap_or("nothing");
         format!("{} {value}", one.f)
     };
-    verdict
+    violation
         .witness
         .iter()
         .map(|one| (operation(one), one.node.as_deref().unwrap_or("nobody")))
@@ -35,15 +35,16 @@ fn witness_operations(verdict: &VerdictReport) -> Vec<(String, &str)> {
 fn the_witness_of_figure_5_3_is_the_write_and_the_read() {
     for seed in SEEDS {
         let report = open("ddia/5-3", seed, Keep::Digest).report();
-        let verdict = verdict(&report, "read-your-writes-in-real-time");
-        assert_eq!(verdict.holds, Some(false));
-        assert_eq!(verdict.violations, 1);
-        let told = witness_operations(verdict);
+        let violation = verdict(&report, "read-your-writes-in-real-time")
+            .violation()
+            .expect("a violation");
+        assert_eq!(violation.count, 1);
+        let told = witness_operations(violation);
         assert_eq!(told.len(), 2, "{told:?}");
         assert_eq!(told[0], ("write Sounds good!".to_owned(), "leader"));
         assert_eq!(told[1].0, "read nothing");
         assert!(told[1].1.starts_with("follower"), "{told:?}");
-        let [write, read] = verdict.witness.as_slice() else {
+        let [write, read] = violation.witness.as_slice() else {
             panic!("two operations")
         };
         assert_eq!((write.user.as_str(), read.user.as_str()), ("1234", "1234"));
@@ -59,13 +60,8 @@ fn the_events_behind_a_witness_are_in_the_trace() {
         let mut run = open(name, 1, Keep::Everything);
         run.run_to_end();
         let report = run.report();
-        let proven = report
-            .verdicts
-            .iter()
-            .filter(|verdict| verdict.holds == Some(false));
-        let events: Vec<u64> = proven
-            .flat_map(|verdict| verdict.witness_events.iter().copied())
-            .collect();
+        let proven = report.violations().flat_map(|(_, it)| &it.witness_events);
+        let events = Vec::from_iter(proven.map(|event| event.0));
         assert!(!events.is_empty());
         for event in events {
             let line = run
@@ -86,7 +82,7 @@ fn reading_at_the_leader_takes_the_anomaly_of_figure_5_3_away() {
     for seed in SEEDS {
         let report = open_text(&text, seed).report();
         assert_eq!(
-            verdict(&report, "read-your-writes-in-real-time").holds,
+            verdict(&report, "read-your-writes-in-real-time").ruling(),
             Some(true)
         );
         // The file still expects the anomaly, so the command's exit code would be 1.
@@ -99,9 +95,10 @@ fn reading_at_the_leader_takes_the_anomaly_of_figure_5_3_away() {
 fn the_witness_of_figure_5_4_is_two_reads_of_one_user_at_two_followers() {
     for seed in SEEDS {
         let report = open("ddia/5-4", seed, Keep::Digest).report();
-        let verdict = verdict(&report, "monotonic-reads-in-real-time");
-        assert_eq!(verdict.holds, Some(false));
-        let told = witness_operations(verdict);
+        let violation = verdict(&report, "monotonic-reads-in-real-time")
+            .violation()
+            .expect("a violation");
+        let told = witness_operations(violation);
         let last_two = &told[told.len() - 2..];
         assert_eq!(
             last_two,
@@ -110,7 +107,7 @@ fn the_witness_of_figure_5_4_is_two_reads_of_one_user_at_two_followers() {
                 ("read nothing".to_owned(), "follower-2")
             ]
         );
-        let users: Vec<&str> = verdict
+        let users: Vec<&str> = violation
             .witness
             .iter()
             .map(|one| one.user.as_str())
@@ -125,7 +122,7 @@ fn reading_at_one_follower_takes_the_anomaly_of_figure_5_4_away() {
     for seed in SEEDS {
         let report = open_text(&text, seed).report();
         assert_eq!(
-            verdict(&report, "monotonic-reads-in-real-time").holds,
+            verdict(&report, "monotonic-reads-in-real-time").ruling(),
             Some(true)
         );
         assert!(!report.expectations_hold());
@@ -147,7 +144,7 @@ fn followers_that_are_quicker_than_the_user_hide_the_anomaly() {
     for seed in SEEDS {
         let report = open_text(&text, seed).report();
         assert_eq!(
-            verdict(&report, "read-your-writes-in-real-time").holds,
+            verdict(&report, "read-your-writes-in-real-time").ruling(),
             Some(true)
         );
     }

@@ -74,7 +74,7 @@ fn outcome(text: &str, assignments: &[&str]) -> Report {
 /// Returns a check's verdict, or `None` if the run did not make that check.
 fn holds(report: &Report, check: &str) -> Option<bool> {
     let verdict = report.verdicts.iter().find(|it| it.check == check)?;
-    Some(verdict.holds.expect("it is judged"))
+    Some(verdict.ruling().expect("it is judged"))
 }
 
 /// Returns the summary and the explanation of a run's first incident.
@@ -124,7 +124,7 @@ fn a_freeze_counts_even_if_its_move_does_not_complete() {
         "fault+={kind='crash-after-send',node='node-2',message='caught-up',at='0ms',until='390ms'}";
     for assignments in [&[&*resumed][..], &[&*abandoned, cut, "hand_over=repeat"]] {
         assert_eq!(
-            outcome(PARTITIONS, assignments).expectations[0].met,
+            outcome(PARTITIONS, assignments).expectations[0].met(),
             Some(true)
         );
     }
@@ -417,7 +417,7 @@ fn a_reused_number_and_a_miss_on_another_device_are_not_ok_without_expectations(
     ] {
         let report = outcome(name, &["expect=[]"]);
         assert_eq!(report.conclusion(), Conclusion::Undecided, "{name}");
-        let is_doubted = |it: &VerdictReport| it.check == check && it.undecided;
+        let is_doubted = |it: &VerdictReport| it.check == check && it.is_undecided();
         assert!(report.verdicts.iter().any(is_doubted), "{name}");
     }
     let report = outcome("routing/two-devices", &["expect=[]", "routing=leader"]);

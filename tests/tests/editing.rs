@@ -417,8 +417,8 @@ fn every_scenario_of_the_catalog_suggests_a_change_or_an_operation() {
 #[test]
 fn every_suggestion_of_the_catalog_changes_the_run_and_flips_the_same_verdicts() {
     let violated = |report: &Report| -> BTreeSet<String> {
-        let verdicts = report.verdicts.iter().filter(|it| it.holds == Some(false));
-        verdicts.map(|it| it.check.clone()).collect()
+        let verdicts = report.verdicts.iter().filter(|it| it.is_violated());
+        verdicts.map(|it| it.check.to_string()).collect()
     };
     let mut flips = String::new();
     let entries = size::chosen(CATALOG, |it| crate::catalog::is_cheap(it.name));

@@ -95,7 +95,7 @@ fn the_story_tells_a_triggered_crash_only_if_it_fires() {
         let crash = on_leader("crash-after-send", &format!(", number = {number}"));
         let mut run = runs::open_text(&format!("{CLUSTER}{crash}"), 1);
         run.run_to_end();
-        run.narrated_report().to_short_text(200)
+        run.report().to_short_text(200)
     };
     assert!(story(2).contains("leader crashes after sending its 2nd message"));
     let idle = story(9_999);

@@ -125,7 +125,7 @@ expect = [{ check = "convergence", verdict = "holds" }, { check = "liveness", ve
         for seed in 0..size::size(3, 60) {
             let report = open_text(&text, seed).report();
             assert!(
-                report.expectations.iter().all(|it| it.met == Some(true)),
+                report.expectations.iter().all(|it| it.met() == Some(true)),
                 "run this with --seed {seed}:\n{text}"
             );
         }
@@ -225,7 +225,7 @@ expect = [{ check = "durability", verdict = "holds" }, { check = "convergence", 
             for seed in 0..size::size(2, 200) {
                 let report = open_text(&text, seed).report();
                 assert!(
-                    report.expectations.iter().all(|it| it.met == Some(true)),
+                    report.expectations.iter().all(|it| it.met() == Some(true)),
                     "run this with --seed {seed}:\n{text}"
                 );
             }

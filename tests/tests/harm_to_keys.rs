@@ -122,9 +122,9 @@ fn a_set_a_list_or_a_counter_that_goes_backwards_violates_the_session_guarantees
                 &script(FAR_LEADERS, &steps.each_ref().map(String::as_str)),
                 &[],
             );
-            let violated = report.verdicts.iter().filter(|it| it.holds == Some(false));
+            let violated = report.verdicts.iter().filter(|it| it.is_violated());
             (
-                Vec::from_iter(violated.map(|it| it.check.clone())),
+                Vec::from_iter(violated.map(|it| it.check.to_string())),
                 report.conclusion(),
             )
         };
@@ -185,7 +185,7 @@ fn a_discarded_write_has_a_cause_and_a_cure_and_durability_does_not_hold() {
     let report = explained(&variant("leaders/last-write-wins", &["expect=[]"]));
     assert_eq!(report.conclusion(), Conclusion::Undecided);
     assert_eq!(report.diagnoses[0].cure, ["conflicts=siblings"]);
-    assert!((report.verdicts.iter()).any(|it| it.check == "durability" && it.holds.is_none()));
+    assert!((report.verdicts.iter()).any(|it| it.check == "durability" && it.ruling().is_none()));
 }
 
 #[test]

@@ -187,7 +187,7 @@ fn an_invariant_of_states_fails_while_the_run_goes_on() {
     assert!(run.run_to_anomaly());
     assert_eq!(
         (
-            &*run.findings()[0].guarantee,
+            run.findings()[0].guarantee.name,
             run.now().as_nanos() / 10_000_000
         ),
         ("below-fifty", 50)

@@ -94,6 +94,6 @@ fn a_leader_that_serves_after_it_is_deposed_violates_linearizability() {
         let report =
             session::open_with_bug("", scenario.clone(), Seed(1), Keep::Digest, &bug).outcome();
         let verdict = report.verdicts.iter().find(|it| it.check == "linearizable");
-        assert_eq!(verdict.unwrap().holds, Some(holds), "{bug:?}");
+        assert_eq!(verdict.unwrap().ruling(), Some(holds), "{bug:?}");
     }
 }

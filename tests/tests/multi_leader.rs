@@ -106,5 +106,5 @@ fn damage_to_the_log_of_changes_leaves_convergence_undecided() {
     "#;
     let verdicts = seedbed_tests::runs::open_text(text, 1).outcome().verdicts;
     let convergence = verdicts.iter().find(|it| it.check == "convergence");
-    assert_eq!(convergence.expect("a default check").holds, None);
+    assert_eq!(convergence.expect("a default check").ruling(), None);
 }

@@ -69,7 +69,7 @@ impl Case {
     fn is_caught(&self, report: &Report) -> bool {
         let mut verdicts = report.verdicts.iter();
         let verdict = verdicts.find(|verdict| verdict.check == self.check);
-        verdict.expect("a verdict of each check").holds == Some(false)
+        verdict.expect("a verdict of each check").is_violated()
     }
 
     fn holds_up(&self) {
@@ -80,7 +80,7 @@ impl Case {
                 verdict.check != "read-your-writes-in-real-time" || self.routing == "leader"
             }) {
                 assert_eq!(
-                    verdict.holds,
+                    verdict.ruling(),
                     Some(true),
                     "{} without a bug, in the scenario for {:?}, seed {seed}; \
                      cargo test -p seedbed-tests planted::\n{}",
@@ -101,7 +101,10 @@ impl Case {
         });
         let mut verdicts = caught.verdicts.iter();
         let verdict = verdicts.find(|verdict| verdict.check == self.check);
-        let story = &verdict.expect("it was there").story;
+        let story = &verdict
+            .and_then(|it| it.violation())
+            .expect("it was there")
+            .story;
         assert!(
             story.len() >= 2,
             "a violation is told as a story: {story:?}"

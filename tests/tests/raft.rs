@@ -124,9 +124,9 @@ fn verdicts(run: &dyn Session) -> [Option<bool>; 3] {
     ["linearizable", "durability", "convergence"].map(|check| {
         verdicts
             .iter()
-            .find(|it| it.check.starts_with(check))
+            .find(|it| it.check.name.starts_with(check))
             .expect(check)
-            .holds
+            .ruling()
     })
 }
 

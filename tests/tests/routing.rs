@@ -155,9 +155,9 @@ fn without_a_cap_reads_are_as_old_as_the_follower() {
     for seed in few_seeds() {
         let report = open_text(&text, seed).report();
         let mut expectations = report.expectations.iter();
-        let staleness = expectations.find(|it| it.expect.starts_with("bounded-staleness"));
+        let staleness = expectations.find(|it| it.to_string().starts_with("bounded-staleness"));
         assert_eq!(
-            staleness.expect("it is expected").met,
+            staleness.expect("it is expected").met(),
             Some(false),
             "seed {seed}"
         );
@@ -189,8 +189,8 @@ fn is_caught(text: &str, planted: Planted, check: &str) -> bool {
         let run = open_planted("planted", parse(text), Seed(seed), Keep::Digest, planted);
         let report = run.report();
         let mut expectations = report.expectations.iter();
-        let expectation = expectations.find(|it| it.expect.starts_with(check));
-        expectation.expect("it is expected").met == Some(false)
+        let expectation = expectations.find(|it| it.to_string().starts_with(check));
+        expectation.expect("it is expected").met() == Some(false)
     })
 }
 

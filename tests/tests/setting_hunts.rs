@@ -150,9 +150,11 @@ fn hunt(name: &str, clusters: &[String], check: &dyn Fn(usize, Open<'_>) -> Resu
 
 fn kept(open: Open<'_>, checks: &[&str]) -> Result<Report, String> {
     let report = open().outcome();
-    let mut verdicts = report.verdicts.iter();
-    match verdicts.find(|it| it.holds == Some(false) && checks.contains(&it.name())) {
-        Some(verdict) => Err(format!("{}: {}", verdict.check, verdict.summary)),
+    let broken = report
+        .violations()
+        .find(|(check, _)| checks.contains(&check.name));
+    match broken {
+        Some((check, violation)) => Err(format!("{check}: {}", violation.summary)),
         None => Ok(report),
     }
 }

@@ -25,7 +25,7 @@ fn falls(scenario: &Scenario, seed: u64, planted: Planted, check: &str) -> bool 
     let report = report(scenario, seed, planted);
     let mut verdicts = report.verdicts.iter();
     let verdict = verdicts.find(|verdict| verdict.check == check);
-    verdict.expect("a verdict of each check").holds == Some(false)
+    verdict.expect("a verdict of each check").is_violated()
 }
 
 /// Sweeps a thousand seeds and returns the lowest one at which the check is violated.
@@ -146,7 +146,7 @@ fn beside_a_stranger(text: &str) -> String {
 }
 
 fn nothing_can_go_and_nothing_disturbs_it(small: &Shrunk, planted: Planted) {
-    let (text, check) = (small.to_toml(), small.check);
+    let (text, check) = (small.to_toml(), small.check.name);
     for (part, without) in without_each_part(&small.scenario) {
         assert!(!falls(&without, 1, planted, check), "{part} can go\n{text}");
     }

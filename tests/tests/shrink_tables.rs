@@ -189,7 +189,7 @@ fn incident_kinds(scenario: &Scenario, check: &str) -> Vec<IncidentKind> {
     let incidents = run.incidents();
     let own = incidents
         .iter()
-        .filter(|it| it.guarantees.iter().any(|it| it == check));
+        .filter(|it| it.guarantees.iter().any(|it| *it == check));
     own.map(|it| it.kind).collect()
 }
 

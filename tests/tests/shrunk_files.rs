@@ -3,10 +3,11 @@
 
 #![allow(clippy::print_stdout, reason = "the long test prints its counts")]
 
+use seedbed_checkers::checkers::ExpectedVerdict;
 use seedbed_explain::search::shrink::{Lab, OneByOne, ShrinkError, Shrunk, shrink};
 use seedbed_explain::sweep::{Header, Until};
 use seedbed_model::catalog;
-use seedbed_model::file::model::{ExpectedVerdict, Scenario};
+use seedbed_model::file::model::Scenario;
 use seedbed_model::file::{self, seed_of};
 use seedbed_report::Report;
 use seedbed_session::{self as session, Keep};
@@ -38,7 +39,7 @@ fn run_file(text: &str) -> Report {
 
 fn violates(report: &Report, label: &str) -> bool {
     let mut verdicts = report.verdicts.iter();
-    verdicts.any(|it| it.check == label && it.holds == Some(false))
+    verdicts.any(|it| it.check == label && it.is_violated())
 }
 
 fn shrunk(scenario: &Scenario, seed: u64) -> Result<Shrunk, ShrinkError> {
@@ -83,7 +84,7 @@ fn randomised(family: &str, events_max: u64) -> impl Iterator<Item = (&'static s
 fn failures(family: &str, scenarios: &[(&str, Scenario)], count: usize) -> Vec<String> {
     let is_failing = |(seed, (_, scenario)): &(u64, &(&str, Scenario))| {
         let report = report(scenario, *seed);
-        report.verdicts.iter().any(|it| it.holds == Some(false))
+        report.verdicts.iter().any(|it| it.is_violated())
     };
     let candidates = (2..2_000).zip(scenarios.iter().cycle());
     let failing: Vec<_> = candidates.filter(is_failing).take(count).collect();
@@ -95,7 +96,7 @@ fn failures(family: &str, scenarios: &[(&str, Scenario)], count: usize) -> Vec<S
                 let text = small.to_toml();
                 let report = run_file(&text);
                 seed_dependent += usize::from(!small.falls_under_any_seed);
-                if !violates(&report, &small.label()) || !report.expectations_hold() {
+                if !violates(&report, &small.check.to_string()) || !report.expectations_hold() {
                     failures.push(format!("{name}, seed {seed}:\n{text}"));
                 }
             }
@@ -167,9 +168,9 @@ fn a_file_that_depends_on_its_seed_carries_it_and_states_the_share_that_a_sweep_
     let scenario = runs::parse(FAILOVERS);
     // Seed 33 is known to give such a file.
     let mut all = (size::size(33, 2)..100).filter_map(|seed| shrunk(&scenario, seed).ok());
-    let small = all.find(|it| !violates(&report(&it.scenario, 1), &it.label()));
+    let small = all.find(|it| !violates(&report(&it.scenario, 1), &it.check.to_string()));
     let small = small.expect("a file that does not reproduce at the default seed");
-    let (text, label) = (small.to_toml(), small.label());
+    let (text, label) = (small.to_toml(), small.check.to_string());
     assert!(violates(&run_file(&text), &label), "{text}");
     let read = runs::parse(&text);
     let count = (1..=100)

@@ -151,9 +151,9 @@ fn broken(text: &str, report: &Report) -> Vec<String> {
     let fell = report
         .verdicts
         .iter()
-        .filter(|verdict| verdict.holds != Some(true));
+        .filter(|verdict| verdict.ruling() != Some(true));
     fell.filter(|verdict| !(reads_lag && verdict.check == "read-your-writes-in-real-time"))
-        .map(|verdict| verdict.check.clone())
+        .map(|verdict| verdict.check.to_string())
         .collect()
 }
 

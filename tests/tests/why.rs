@@ -421,7 +421,7 @@ fn replicas_that_had_no_time_to_compare_their_data_have_not_diverged() {
                 .iter()
                 .find(|it| it.check == "convergence")
                 .unwrap()
-                .holds
+                .ruling()
         };
         let hurried = with("settle=10s");
         assert_eq!(converges(&hurried), None, "{name}");

@@ -415,7 +415,7 @@ fn a_write_that_a_failover_lost_violates_durability_although_it_is_overwritten()
     let again = r#"step+={ at = "1300ms", client = "shop", do = "put", key = "order-17", value = "again" }"#;
     let report = Case::new("failover/lost-writes", &[again]).run.outcome();
     let durability = report.verdicts.iter().find(|it| it.check == "durability");
-    assert_eq!(durability.unwrap().holds, Some(false));
+    assert_eq!(durability.unwrap().ruling(), Some(false));
     assert_eq!(report.loss.unwrap().lost, report.failovers[0].lost);
 }
 

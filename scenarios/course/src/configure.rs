@@ -57,9 +57,9 @@ pub(super) fn check_seeds(
         let unmet = expectations
             .iter()
             .zip(&sentences)
-            .filter(|it| it.0.met != Some(true));
-        if let Some((unmet, sentence)) = unmet.min_by_key(|it| it.0.met.is_none()) {
-            let mut story = story_of(&run, scenario, unmet);
+            .filter(|it| it.0.met() != Some(true));
+        if let Some((unmet, sentence)) = unmet.min_by_key(|it| it.0.met().is_none()) {
+            let mut story = story_of(&run, unmet);
             story.text += &checklist(&expectations, &sentences);
             let reason = format!(
                 "Not met at seed {seed}: the requirement that {}.",
@@ -128,29 +128,19 @@ fn read_rules(table: &Table<'_>) -> Option<Rules> {
     })
 }
 
-fn story_of(run: &FinishedRun, scenario: &Scenario, unmet: &ExpectationReport) -> Story {
+fn story_of(run: &FinishedRun, unmet: &ExpectationReport) -> Story {
     let session = run.session.as_ref();
-    if let Some(expected) = scenario
-        .expectations
-        .iter()
-        .find(|it| it.to_string() == unmet.expect)
-    {
-        Story::of_check(session, &expected.terms.label(expected.check))
-    } else if let Some(bound) = scenario
-        .bounds
-        .iter()
-        .find(|it| it.to_string() == unmet.expect)
-    {
-        Story::of_bound(session, bound)
-    } else {
-        Story::timeline(session)
+    match unmet {
+        ExpectationReport::Check(expected, _) => Story::of_check(session, expected.id()),
+        ExpectationReport::Bound(bound, _) => Story::of_bound(session, bound),
+        ExpectationReport::Aborted(_) => Story::timeline(session),
     }
 }
 
 fn checklist(expectations: &[ExpectationReport], sentences: &[String]) -> String {
     let mut text = "\n".to_owned();
     for (expectation, sentence) in expectations.iter().zip(sentences) {
-        let mark = if expectation.met == Some(true) {
+        let mark = if expectation.met() == Some(true) {
             "  met      "
         } else {
             "  NOT MET  "
@@ -161,8 +151,8 @@ fn checklist(expectations: &[ExpectationReport], sentences: &[String]) -> String
 }
 
 fn with_result(expectation: &ExpectationReport, expect: &str) -> String {
-    match (expectation.met, &expectation.measured) {
-        (None, _) => format!("{expect} ({})", expectation.found),
+    match (expectation.met(), expectation.measured()) {
+        (None, _) => format!("{expect} ({})", expectation.found()),
         (_, Some(measured)) => format!("{expect} (measured: {measured})"),
         (_, None) => expect.to_owned(),
     }

@@ -6,6 +6,7 @@
 //! `rules.toml` contains `bug` (a name from [`bugs::CATALOG`]), `steps_max` and `par` (the number
 //! of steps in the solution).
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_model::families::bugs::{self, Bug};
 use seedbed_model::file::reader::Table;
 use seedbed_model::file::{self, Scenario, ScenarioErrors};
@@ -49,11 +50,7 @@ pub(super) fn grade(
     let correct = Simulation::new(exercise, scenario.clone(), Variant::WithoutBug);
     let buggy = Simulation::new(exercise, scenario, Variant::Main).with_bug(bug);
     let conclude = |run: &FinishedRun, status, reason| {
-        run.grade(
-            status,
-            reason,
-            Story::of_check(run.session.as_ref(), &check),
-        )
+        run.grade(status, reason, Story::of_check(run.session.as_ref(), check))
     };
 
     let mut exposing = None;
@@ -61,18 +58,17 @@ pub(super) fn grade(
     for (done, seed) in exercise.hidden_seeds(SEEDS).enumerate() {
         progress(RunCount { done, total: SEEDS });
         let control = correct.run(seed)?;
-        let expected = verdict(&control, &check);
-        match expected.holds {
+        let expected = verdict(&control, check);
+        match expected.ruling() {
             Some(false) => {
                 let reason = format!(
                     "The scenario violates {check} even without the bug, so it cannot tell correct code from buggy code."
                 );
                 return Err(conclude(&control, Status::Failed, reason));
             }
-            None => unjudged = expected.reason,
+            None => unjudged = expected.reason().map(str::to_owned),
             Some(true) if exposing.is_none() => {
-                exposing =
-                    Some(buggy.run(seed)?).filter(|run| verdict(run, &check).holds == Some(false));
+                exposing = Some(buggy.run(seed)?).filter(|run| verdict(run, check).is_violated());
             }
             Some(true) => {}
         }
@@ -133,16 +129,11 @@ fn read_rules(table: &Table<'_>) -> Option<Rules> {
     })
 }
 
-fn guarantee(scenario: &Scenario) -> String {
-    let expected = &scenario.expectations[0];
-    expected.terms.label(expected.check)
+fn guarantee(scenario: &Scenario) -> CheckId {
+    scenario.expectations[0].id()
 }
 
-fn verdict(run: &FinishedRun, check: &str) -> VerdictReport {
-    run.session
-        .outcome()
-        .verdicts
-        .into_iter()
-        .find(|it| it.check == check)
-        .expect("an expected check has a verdict")
+fn verdict(run: &FinishedRun, check: CheckId) -> VerdictReport {
+    let report = run.session.outcome();
+    (report.verdict(check).cloned()).expect("an expected check has a verdict")
 }

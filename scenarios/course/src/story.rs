@@ -1,6 +1,7 @@
 //! Describes what happened in a graded run, and picks the moment that is most worth examining.
 
 use seedbed_checkers::bounds::{self, Bound, Subject};
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::isolation::describe_transaction;
 use seedbed_checkers::history::{Completion, Operation};
 use seedbed_ordered::SortSlice;
@@ -21,36 +22,27 @@ pub(super) struct Story {
 impl Story {
     /// Returns the checker's account of a violation, or the timeline if the guarantee was not
     /// violated.
-    pub(super) fn of_check(session: &dyn Session, check: &str) -> Self {
+    pub(super) fn of_check(session: &dyn Session, check: CheckId) -> Self {
         let report = session.report();
-        let violation = report.verdicts.iter().find(|it| it.check == check);
-        let Some(VerdictReport {
-            story,
-            at_ms: Some(at_ms),
-            ..
-        }) = violation
-        else {
+        let Some(violation) = report.verdict(check).and_then(VerdictReport::violation) else {
             return Self::timeline(session);
         };
-        let mut text = String::new();
-        for line in story {
+        let (mut text, at_ms) = (String::new(), violation.at.as_millis_f64());
+        for line in &violation.story {
             paragraph(&mut text, "  ", line);
         }
         // A checker sees only what clients saw, so its account does not include the causes.
         let causes: Vec<_> = report
             .faults
             .iter()
-            .filter(|it| it.from_ms <= *at_ms)
+            .filter(|it| it.from_ms <= at_ms)
             .take(LISTED_MAX)
             .map(|it| format!("{} at {}", it.fault, time(it.from_ms)))
             .collect();
         if !causes.is_empty() {
             paragraph(&mut text, "  Faults up to then: ", &causes.join("; "));
         }
-        Self {
-            text,
-            at_ms: *at_ms,
-        }
+        Self { text, at_ms }
     }
 
     /// Returns the timeline, focused on the event that best explains why a bound was missed.

@@ -1,55 +1,40 @@
 //! A run with changed settings, compared with a run of the unchanged scenario that uses the same
 //! seed.
 
-use serde::Serialize;
+use seedbed_checkers::checkers::CheckId;
 
 use super::page::Page;
-use super::{
-    Conclusion, NarratedReport, PROGRAM, Report, Status, VerdictReport, run_command, short, text,
-    with_settings,
-};
+use super::{Conclusion, Report, Status, json, run_command, short, text, with_settings};
 
-/// The report of a run with changed settings. Its JSON is that of [`Report`] plus the fields
-/// below.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+/// The report of a run with changed settings.
+#[derive(Clone, Debug, PartialEq)]
 pub struct ChangedRun {
     /// The report of the changed run.
-    #[serde(flatten)]
     pub report: Report,
     /// The changed settings, such as `routing=leader`.
     pub settings: Vec<String>,
     /// Guarantees that are violated without the change and hold with it.
-    pub cured: Vec<String>,
+    pub cured: Vec<CheckId>,
     /// Guarantees that hold without the change and are violated with it.
-    pub broken: Vec<String>,
+    pub broken: Vec<CheckId>,
     /// The command that opens the changed run in the lab.
     pub replay: String,
     /// Guarantees that are not checked without the change and are violated with it.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    newly_violated: Vec<String>,
+    pub newly_violated: Vec<CheckId>,
     /// Guarantees that are checked without the change and not with it.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    no_longer_checked: Vec<String>,
+    pub no_longer_checked: Vec<CheckId>,
     /// Whether the change drops work, so that the guarantees in `cured` are no evidence of a cure.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    drops_work: bool,
+    pub drops_work: bool,
     /// Whether the changed run is shorter, and so may have ended before a violation could occur.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    is_shorter: bool,
+    pub is_shorter: bool,
     /// Whether the changed run is longer and leaves requests unserved in the added time.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    has_later_failures: bool,
-    #[serde(skip)]
-    still_violated: Vec<String>,
+    pub has_later_failures: bool,
+    /// Guarantees that are violated with and without the change.
+    pub still_violated: Vec<CheckId>,
     /// Checks that are undecided without the change, if the changed run is OK.
-    #[serde(skip)]
-    settled: Vec<String>,
+    pub settled: Vec<CheckId>,
     /// What the change gained and cost in measures and answers, as labels and sentences.
-    #[serde(skip)]
-    effects: Vec<(&'static str, String)>,
-    /// The changed run's report with its narrative, if the narrative is available.
-    #[serde(skip)]
-    narrated: Option<NarratedReport>,
+    pub effects: Vec<(&'static str, String)>,
 }
 
 impl ChangedRun {
@@ -57,107 +42,53 @@ impl ChangedRun {
     /// run.
     pub fn new(original: &Report, mut report: Report, settings: &[String]) -> Self {
         report.is_changed = true;
-        let outcome = |report: &Report, check: &str| {
-            let verdict = report.verdicts.iter().find(|it| it.check == check);
-            verdict.and_then(VerdictReport::outcome)
-        };
+        let outcome = |report: &Report, check: CheckId| report.verdict(check)?.outcome();
         let guarantees = |before: Option<bool>, after: bool| {
-            let checks = report.verdicts.iter().map(|it| &it.check);
+            let checks = report.verdicts.iter().map(|it| it.check);
             checks
-                .filter(|it| outcome(original, it) == before && outcome(&report, it) == Some(after))
-                .cloned()
+                .filter(|it| {
+                    outcome(original, *it) == before && outcome(&report, *it) == Some(after)
+                })
                 .collect()
         };
         let checked_before = original.verdicts.iter().filter(|it| it.outcome().is_some());
+        let replay = run_command(report.program, "explore", &report.scenario, report.seed);
         Self {
             settings: settings.to_vec(),
             cured: guarantees(Some(false), true),
             broken: guarantees(Some(true), false),
             newly_violated: guarantees(None, false),
             no_longer_checked: checked_before
-                .filter(|it| outcome(&report, &it.check).is_none())
-                .map(|it| it.check.clone())
+                .filter(|it| outcome(&report, it.check).is_none())
+                .map(|it| it.check)
                 .collect(),
             still_violated: guarantees(Some(false), false),
             settled: (original.verdicts.iter())
-                .filter(|it| it.undecided && report.conclusion() == Conclusion::Ok)
-                .map(|it| it.check.clone())
+                .filter(|it| it.is_undecided() && report.conclusion() == Conclusion::Ok)
+                .map(|it| it.check)
                 .collect(),
-            replay: replay_command(PROGRAM, &report, settings),
+            replay: with_settings(replay, settings),
             report,
             effects: Vec::new(),
             drops_work: false,
             is_shorter: false,
             has_later_failures: false,
-            narrated: None,
         }
     }
 
-    /// Like [`new`](Self::new), but for a narrated report. The text and [`to_json`](Self::to_json)
-    /// include the narrative.
-    pub fn narrated(original: &Report, report: NarratedReport, settings: &[String]) -> Self {
-        let run = Self::new(original, report.report.clone(), settings);
-        Self {
-            replay: replay_command(report.program, &report, settings),
-            narrated: Some(report),
-            ..run
-        }
-    }
-
-    /// Adds what the change gained and cost to the text, as paragraphs with optional labels.
-    #[must_use]
-    pub fn with_effects(self, effects: Vec<(&'static str, String)>) -> Self {
-        Self { effects, ..self }
-    }
-
-    /// Says whether the change drops work and gets no consistency in return.
-    #[must_use]
-    pub fn with_dropped_work(self, drops_work: bool) -> Self {
-        Self { drops_work, ..self }
-    }
-
-    /// Says whether the changed run has a shorter `duration`.
-    #[must_use]
-    pub fn with_shorter_run(self, is_shorter: bool) -> Self {
-        Self { is_shorter, ..self }
-    }
-
-    /// Says whether the changed run is longer, leaves requests unserved in the added time, and gets
-    /// no consistency in return.
-    #[must_use]
-    pub fn with_later_failures(self, has_later_failures: bool) -> Self {
-        Self {
-            has_later_failures,
-            ..self
-        }
-    }
-
-    /// Like [`Report::to_json`].
+    /// Like [`Report::to_json`], but includes the change.
     pub fn to_json(&self) -> String {
-        let json =
-            serde_json::to_string(self).expect("a report holds only numbers, strings and lists");
-        match self.narrated {
-            Some(_) => self.with_story().extend_json(&json),
-            None => json,
-        }
+        json::render(&self.report, Some(self))
     }
 
     /// Like [`Report::to_short_text`], but includes the effects of the change.
     pub fn to_short_text(&self, width: usize) -> String {
-        short::render(&self.with_story(), width, Some(self)).into_text()
+        short::render(&self.report, width, Some(self)).into_text()
     }
 
     /// Like [`Report::to_detailed_text`], but includes the effects of the change.
     pub fn to_detailed_text(&self, width: usize) -> String {
-        text::render(&self.with_story(), width, Some(self)).into_text()
-    }
-
-    fn with_story(&self) -> NarratedReport {
-        let report = self.report.clone();
-        match self.narrated.clone() {
-            Some(narrated) => NarratedReport { report, ..narrated },
-            None => report.into(),
-        }
+        text::render(&self.report, width, Some(self)).into_text()
     }
 
     /// Returns the label and the reason, if the guarantees in `cured` are no evidence of a cure.
@@ -184,14 +115,17 @@ impl ChangedRun {
         } else {
             (&self.cured, &none)
         };
+        let labels = |checks: &[CheckId]| CheckId::labels(checks.iter().copied()).join(", ");
+        if !self.settings.is_empty() {
+            out.paragraph(&padded("set"), &self.settings.join(", "));
+        }
         for (label, items) in [
-            ("set", &self.settings),
             ("cured", cured),
             ("BROKE", &self.broken),
             ("not cured", &self.still_violated),
         ] {
             if !items.is_empty() {
-                out.paragraph(&padded(label), &items.join(", "));
+                out.paragraph(&padded(label), &labels(items));
             }
         }
         let (doubt, reason) = self.doubt().unwrap_or_default();
@@ -214,7 +148,7 @@ impl ChangedRun {
             ),
         ] {
             if !items.is_empty() {
-                out.paragraph(&padded(label), &format!("{} ({remark})", items.join(", ")));
+                out.paragraph(&padded(label), &format!("{} ({remark})", labels(items)));
             }
         }
         let effects = [
@@ -256,10 +190,4 @@ impl ChangedRun {
         let status = self.report.exit_status();
         format!("With this change, {text} (exit status {status}).")
     }
-}
-
-/// Returns the command that opens the changed run in the lab.
-fn replay_command(program: &str, report: &Report, settings: &[String]) -> String {
-    let command = run_command(program, "explore", &report.scenario, report.seed);
-    with_settings(command, settings)
 }

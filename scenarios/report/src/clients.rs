@@ -7,10 +7,10 @@ use seedbed_checkers::measures::{
 use seedbed_sim::Span;
 use serde::Serialize;
 
+use super::Report;
 use super::page::Page;
 use super::summary::NOTABLE_OUTAGE;
 use super::text::{CLIENT_OUTAGES, FAILOVER_OUTAGES, millis, nanos, plural};
-use super::{NarratedReport, Report};
 
 /// The checks that detect updates overwritten by another client, which
 /// [`Loss`](seedbed_checkers::measures::Loss) does not count.
@@ -50,7 +50,7 @@ impl OutageReport {
     }
 }
 
-pub(super) fn render(out: &mut Page, report: &NarratedReport) {
+pub(super) fn render(out: &mut Page, report: &Report) {
     out.section("What clients saw");
     let mut rows = |name: &str, texts: Vec<String>| {
         for (index, text) in texts.iter().enumerate() {
@@ -99,7 +99,7 @@ fn stale_reads(report: &Report) -> String {
     }
 }
 
-fn outages(report: &NarratedReport) -> Vec<String> {
+fn outages(report: &Report) -> Vec<String> {
     let all = report.availability;
     let mut lines = if report.failovers.is_empty() {
         vec![client_outages(all)]
@@ -189,15 +189,12 @@ fn lost_updates(report: &Report) -> Vec<String> {
         };
         return vec![format!("not measured: {reason}")];
     };
-    let overwritten = report
-        .verdicts
-        .iter()
-        .find(|it| it.violations > 0 && OVERWRITE_CHECKS.contains(&it.check.as_str()));
+    let mut violated = report.violations().map(|(check, _)| check);
+    let overwritten = violated.find(|check| OVERWRITE_CHECKS.iter().any(|name| check == name));
     let mut lines = vec![match overwritten {
-        Some(verdict) if loss.lost == 0 => format!(
-            "updates were overwritten by clients that had not seen them; see {}",
-            verdict.check
-        ),
+        Some(check) if loss.lost == 0 => {
+            format!("updates were overwritten by clients that had not seen them; see {check}")
+        }
         _ if loss.acknowledged == 0 => "not measured: there was no successful update".to_owned(),
         _ => share(loss.lost, loss.acknowledged, "acknowledged update"),
     }];

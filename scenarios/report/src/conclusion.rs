@@ -6,6 +6,8 @@
 
 use std::fmt;
 
+use seedbed_checkers::bounds::Subject;
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::dataflow::RECOVERY;
 use seedbed_checkers::checkers::isolation::{IsolationAnomaly, IsolationLevel};
 use seedbed_checkers::measures::{Selection, grouped};
@@ -14,20 +16,10 @@ use seedbed_text::words::capital;
 use seedbed_view::view::ticks;
 use serde::{Deserialize, Serialize};
 
-use super::expectations::Expected;
 use super::text::plural;
-use super::{ExpectationReport, OperationCounts, Report, VerdictReport};
-
-// A `Report` is a stored format that cannot gain fields, so these three values of its fields are
-// codes. They are only ever compared whole, and hold no text of a user.
-
-/// The finding for a measure that is better than its bounds allow. A bound can state how bad a
-/// design is, and doing better than that is no harm.
-pub const BETTER_THAN_THE_BOUND: &str = "(better than the bound)";
-/// The finding for a missed bound that applies only to the unchanged scenario.
-pub(super) const SET_ASIDE: &str = "(a bound for the unchanged scenario)";
-/// The expectation that an aborted run fails.
-pub const RUNS_TO_ITS_END: &str = "the run comes to its end";
+use super::{
+    BoundFinding, ExpectationReport, Fit, OperationCounts, Report, VerdictReport, Violation,
+};
 
 /// The shortest outage that an OK headline mentions.
 const NOTABLE_OUTAGE: Span = Span::from_secs(1);
@@ -55,15 +47,6 @@ impl fmt::Display for Conclusion {
     }
 }
 
-impl ExpectationReport {
-    /// Returns whether a measure is on the worse side of a bound that applies.
-    fn is_missed_bound(&self) -> bool {
-        self.met == Some(false)
-            && self.measured.is_some()
-            && ![BETTER_THAN_THE_BOUND, SET_ASIDE].contains(&&*self.found)
-    }
-}
-
 impl Report {
     /// Returns the outcome of the run. It does not depend on whether the file expects a violation.
     pub fn conclusion(&self) -> Conclusion {
@@ -76,32 +59,27 @@ impl Report {
     }
 
     /// Makes the conclusion ignore the missed bounds, because they are not the user's requirements.
-    #[doc(hidden)]
     pub fn set_bounds_aside(&mut self) {
-        for bound in self
-            .expectations
-            .iter_mut()
-            .filter(|it| it.is_missed_bound())
-        {
-            SET_ASIDE.clone_into(&mut bound.found);
+        for expectation in &mut self.expectations {
+            if let ExpectationReport::Bound(_, BoundFinding::Measured(_, fit @ Fit::Missed)) =
+                expectation
+            {
+                *fit = Fit::SetAside;
+            }
         }
     }
 
     /// Returns the main reason for the [`conclusion`](Self::conclusion), without a full stop.
     pub fn headline(&self) -> String {
-        self.headline_with(0)
-    }
-
-    /// Returns the headline, given the number of failures that are right answers, such as "not found".
-    pub(super) fn headline_with(&self, right_refusals: u64) -> String {
-        let violation = self.violations().next().map(|it| self.harm(it, ""));
+        let violation = self.violations().next();
         violation
+            .map(|(check, violation)| self.harm(check, violation, ""))
             .or_else(|| {
                 self.missed_bound()
                     .map(|it| format!("A bound is missed: {}", it.with_finding()))
             })
             .or_else(|| self.doubt())
-            .unwrap_or_else(|| self.all_clear(right_refusals))
+            .unwrap_or_else(|| self.all_clear())
     }
 
     /// Iterates over the warnings, without one that ends with a program's log which the headline has.
@@ -114,37 +92,35 @@ impl Report {
 
     /// Describes the checks without a verdict if they matter: one is undecided or expected, or no
     /// other check has a verdict.
-    #[doc(hidden)]
     pub fn open_questions(&self) -> Option<String> {
         self.not_checked().filter(|_| {
             self.main_doubt().is_some()
-                || self.expectations.iter().any(|it| it.met.is_none())
+                || self.expectations.iter().any(|it| it.met().is_none())
                 || self.check_counts().is_nothing_checked()
         })
     }
 
-    pub(super) fn violations(&self) -> impl Iterator<Item = &VerdictReport> {
-        self.verdicts.iter().filter(|it| it.holds == Some(false))
+    /// Iterates over the violated checks.
+    pub fn violations(&self) -> impl Iterator<Item = (CheckId, &Violation)> {
+        (self.verdicts.iter()).filter_map(|verdict| Some((verdict.check, verdict.violation()?)))
     }
 
     /// Returns the undecided check that the headline names. A lasting failure has the fewest facts.
-    #[doc(hidden)]
     pub fn main_doubt(&self) -> Option<&VerdictReport> {
-        let undecided = self.verdicts.iter().filter(|it| it.undecided);
+        let undecided = self.verdicts.iter().filter(|it| it.is_undecided());
         undecided.min_by_key(|it| it.check == RECOVERY)
     }
 
     /// Returns the number of a check's violations. The checker of durability counts keys, whereas
     /// people count writes.
-    pub(super) fn violation_count(&self, verdict: &VerdictReport) -> u64 {
-        let loss = self.loss.filter(|_| verdict.check == "durability");
-        verdict.violations.max(loss.map_or(0, |it| it.lost))
+    pub(super) fn violation_count(&self, check: CheckId, violation: &Violation) -> u64 {
+        let loss = self.loss.filter(|_| check == "durability");
+        violation.count.max(loss.map_or(0, |it| it.lost))
     }
 
     /// Describes a violation. `title` is the name of the anomaly, if it is known.
-    pub(super) fn harm(&self, verdict: &VerdictReport, title: &str) -> String {
-        let (check, summary) = (&verdict.check, &verdict.summary);
-        let count = self.violation_count(verdict);
+    pub(super) fn harm(&self, id: CheckId, violation: &Violation, title: &str) -> String {
+        let (summary, count) = (&violation.summary, self.violation_count(id, violation));
         let times = if count == 2 {
             "twice".to_owned()
         } else {
@@ -152,7 +128,7 @@ impl Report {
         };
         // The checker of isolation gives Adya's name first, as in `G2-item (write skew) in T0, T1`.
         if let Some((name, rest)) = summary.split_once(" in T")
-            && IsolationLevel::find(check).is_some()
+            && id.plain_name().and_then(IsolationLevel::find).is_some()
         {
             let name = IsolationAnomaly::common_name(name);
             let others = if count > 1 {
@@ -160,12 +136,15 @@ impl Report {
             } else {
                 String::new()
             };
-            return format!("{name} in T{rest}, so {check} does not hold{others}");
+            return format!("{name} in T{rest}, so {id} does not hold{others}");
         }
         // A check's terms are in parentheses, which would nest.
-        let check = &check.replace(" (", ", ").replace(')', "");
+        let check = match id.plain_name() {
+            Some(name) => name.to_owned(),
+            None => format!("{}, {}", id.name, id.terms),
+        };
         match (count, self.loss, &*capital(title)) {
-            (_, Some(loss), _) if check == "durability" && loss.lost > 1 => format!(
+            (_, Some(loss), _) if id == "durability" && loss.lost > 1 => format!(
                 "{} of {} were lost ({check}). For example, {summary}",
                 grouped(loss.lost),
                 plural(loss.acknowledged, "acknowledged write")
@@ -178,32 +157,35 @@ impl Report {
     }
 
     fn missed_bound(&self) -> Option<&ExpectationReport> {
-        self.expectations.iter().find(|it| it.is_missed_bound())
+        self.expectations
+            .iter()
+            .find(|it| it.fit() == Some(Fit::Missed))
     }
 
     /// Returns the reason why a run without a violation is not OK.
     pub(super) fn doubt(&self) -> Option<String> {
         let counts = self.operations;
         let unserved = counts.fail + counts.info;
-        let unmet = || self.expectations.iter().filter(|it| it.met != Some(true));
         let bounds = |is_it: fn(&str) -> bool| {
-            let mut applying = self.expectations.iter().filter(|it| it.found != SET_ASIDE);
-            applying.any(
-                |it| matches!(Expected::parse(&it.expect), Expected::Bound(name, None) if is_it(name)),
-            )
+            let mut applying =
+                (self.expectations.iter()).filter(|it| it.fit() != Some(Fit::SetAside));
+            applying.any(|expectation| {
+                matches!(expectation, ExpectationReport::Bound(bound, _)
+                    if bound.subject == Subject::Run && is_it(bound.measure))
+            })
         };
         let lost = self.failovers.iter().map(|it| it.lost).sum::<u64>();
         let lost = lost.max(self.loss.map_or(0, |it| it.lost));
-        if let Some(it) = unmet().find(|it| it.expect == RUNS_TO_ITS_END) {
+        if let Some(reason) = self.abort() {
             Some(format!(
                 "The run was aborted: {}",
-                it.found.trim_end_matches('.')
+                reason.trim_end_matches('.')
             ))
-        } else if let Some(it) = self.main_doubt() {
+        } else if let Some(doubt) = self.main_doubt() {
             Some(format!(
                 "{} ({})",
-                it.reason.as_deref().unwrap_or_default(),
-                it.check
+                doubt.reason().unwrap_or_default(),
+                doubt.check
             ))
         } else if lost > 0 && !bounds(|name| name.ends_with("writes-lost")) {
             Some(format!(
@@ -216,13 +198,10 @@ impl Report {
                 "No operation succeeded, of {} tried; if that is intended, set a bound on unserved-operations",
                 grouped(unserved)
             ))
-        } else if let Some(it) = unmet().find(|it| it.met.is_none()) {
-            let reason = it.verdict(self).and_then(|it| it.reason.as_ref());
-            Some(format!(
-                "The file expects that {}, but {}",
-                it.expect,
-                reason.unwrap_or(&it.found)
-            ))
+        } else if let Some(open) = self.expectations.iter().find(|it| it.met().is_none()) {
+            let reason = open.check().and_then(|check| self.verdict(check)?.reason());
+            let reason = reason.unwrap_or(open.found());
+            Some(format!("The file expects that {open}, but {reason}"))
         } else if self.check_counts().held + self.bound_counts().held > 0 {
             None
         } else if counts.ok == 0 {
@@ -232,10 +211,10 @@ impl Report {
         }
     }
 
-    fn all_clear(&self, right_refusals: u64) -> String {
+    fn all_clear(&self) -> String {
         let counts = OperationCounts {
-            ok: self.operations.ok + right_refusals,
-            fail: self.operations.fail.saturating_sub(right_refusals),
+            ok: self.operations.ok + self.right_refusals,
+            fail: self.operations.fail.saturating_sub(self.right_refusals),
             ..self.operations
         };
         let start = if self.check_counts().held == 0 {

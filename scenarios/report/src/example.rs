@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::Instant;
@@ -12,8 +13,8 @@ use seedbed_text::layout::width;
 use seedbed_view::view::ticks;
 
 use super::page::Page;
-use super::text::{nanos, plural, shown_time, split_time};
-use super::{Diagnosis, NarratedReport, VerdictReport};
+use super::text::{plural, shown_time, split_time};
+use super::{Diagnosis, Report, Violation};
 
 /// The number of events in an example. A script may have a few more, if that shows all of it.
 const EVENTS: usize = 6;
@@ -35,13 +36,12 @@ struct Event<'a> {
 /// timeline has only the faults.
 pub(super) fn render(
     out: &mut Page,
-    report: &NarratedReport,
-    (verdict, diagnosis): (Option<&VerdictReport>, Option<&Diagnosis>),
+    report: &Report,
+    (violated, diagnosis): (Option<(CheckId, &Violation)>, Option<&Diagnosis>),
     has_operations: bool,
 ) {
-    let seen_at = verdict
-        .and_then(|it| it.at_ms)
-        .map_or(Instant::NEVER, |it| Instant::from_nanos(nanos(it)));
+    let (check, verdict) = violated.unzip();
+    let seen_at = verdict.map_or(Instant::NEVER, |it| it.at);
     let (mut events, mut topics) = (Vec::new(), BTreeMap::new());
     for line in (report.story.iter()).filter(|it| has_operations || it.is_fault()) {
         let mut witness = verdict.into_iter().flat_map(|it| &it.witness);
@@ -101,7 +101,9 @@ pub(super) fn render(
     let time = |index: usize| shown_time(events[index].at).to_string();
     let column = order.iter().map(|it| width(&time(*it))).max().unwrap_or(0);
     // Most proofs add only a rule to their events, and the headline has said that.
-    let is_argument = verdict.is_some_and(|it| IsolationLevel::find(&it.check).is_some())
+    let is_argument = check
+        .and_then(|it| IsolationLevel::find(it.plain_name()?))
+        .is_some()
         || proof.iter().all(|it| split_time(it).is_none());
     let remarks = proof
         .iter()

@@ -4,126 +4,224 @@
 //! violated, and "not met" means that it held. To avoid confusion, each line states whether the
 //! guarantee itself held.
 
-use seedbed_checkers::{bounds, checkers};
+use std::fmt;
+
+use seedbed_checkers::bounds::{Bound, Subject};
+use seedbed_checkers::checkers::{CheckId, Expectation, ExpectedVerdict};
 use seedbed_text::layout::pad;
 
-use super::conclusion::RUNS_TO_ITS_END;
 use super::page::Page;
-use super::{ChangedRun, CheckCounts, ExpectationReport, Report, Status, VerdictReport};
+use super::{ChangedRun, CheckCounts, CheckResult, Report, Status};
+
+/// An expectation of the scenario, and what the run showed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ExpectationReport {
+    /// The file expects a verdict of a check.
+    Check(Expectation, CheckFinding),
+    /// The file bounds a measure.
+    Bound(Bound, BoundFinding),
+    /// Every run is expected to come to its end, but this one was aborted for the given reason.
+    Aborted(String),
+}
+
+/// What a run showed about a check whose verdict the file expects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CheckFinding {
+    /// The checker found no violation.
+    Holds,
+    /// The checker found a violation.
+    Violated,
+    /// The guarantee is expected to hold, but nothing tested it.
+    Untested,
+    /// The checker reached no verdict.
+    NoVerdict,
+}
+
+/// What a run showed about a bounded measure.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BoundFinding {
+    /// The measure has this value, as reports show it.
+    Measured(String, Fit),
+    /// The measure has no value, for this reason.
+    Unmeasured(String),
+}
+
+/// How a measured value compares with its bound.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fit {
+    /// It is within the bound.
+    Within,
+    /// It is on the worse side of the bound.
+    Missed,
+    /// It is better than the bound allows. A bound can state how bad a design is, and doing better
+    /// than that is no harm.
+    Better,
+    /// It misses a bound that applies only to the unchanged scenario.
+    SetAside,
+}
 
 /// The outcome of an expectation.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Outcome<'a> {
+pub(super) enum Outcome {
     Met,
     /// This guarantee is violated, as expected.
-    Reproduced(&'a str),
+    Reproduced(CheckId),
     /// This guarantee holds, although a violation is expected.
-    Cured(&'a str),
+    Cured(CheckId),
     /// A measure is outside its expected bounds.
     OutOfBounds,
     Failed,
     NotJudged,
 }
 
-/// The parts of an expectation. JSON and sweep files identify it by its text alone, so that text is
-/// a stored format, and this is its only parser.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Expected<'a> {
-    Holds(&'a str),
-    Violated(&'a str),
-    /// A bound on a measure, with the subject and the limits if it has a subject.
-    Bound(&'a str, Option<&'a str>),
-    Other,
-}
-
-impl<'a> Expected<'a> {
-    pub fn parse(text: &'a str) -> Self {
-        let (first, rest) = text.split_once(' ').unwrap_or_default();
-        let verdict = (text.strip_suffix(" holds").map(Self::Holds))
-            .or_else(|| text.strip_suffix(" is violated").map(Self::Violated));
-        // A bound can end with the name of a replica, which may be any word.
-        match verdict.filter(|_| checkers::find(first).is_some()) {
-            Some(verdict) => verdict,
-            None if bounds::find(first).is_some() => Self::Bound(first, rest.strip_prefix("of ")),
-            None => verdict.unwrap_or(Self::Other),
-        }
-    }
-}
-
 impl Report {
-    /// Returns whether an expectation names the check of `verdict`.
-    pub fn mentions(&self, verdict: &VerdictReport) -> bool {
-        let mut named = self.expectations.iter().filter_map(|one| one.verdict(self));
-        named.any(|named| named.check == verdict.check)
+    /// Returns the expectation that names `check`.
+    pub fn expectation_of(&self, check: CheckId) -> Option<&ExpectationReport> {
+        (self.expectations.iter()).find(|expectation| expectation.check() == Some(check))
+    }
+
+    /// Returns the reason why the run did not come to its end, unless the file expects that.
+    pub fn abort(&self) -> Option<&str> {
+        match self.expectations.last()? {
+            ExpectationReport::Aborted(reason) => Some(reason),
+            _ => None,
+        }
     }
 
     /// Counts the bounds on measures with each outcome.
     pub fn bound_counts(&self) -> CheckCounts {
-        let count = |met| {
-            (self.expectations.iter())
-                .filter(|it| matches!(Expected::parse(&it.expect), Expected::Bound(..)))
-                .filter(|it| it.met == met)
-                .count()
-        };
-        CheckCounts {
-            violated: count(Some(false)),
-            held: count(Some(true)),
-            not_checked: count(None),
+        let bounds = (self.expectations.iter())
+            .filter(|expectation| matches!(expectation, ExpectationReport::Bound(..)));
+        CheckCounts::of(bounds.map(ExpectationReport::met))
+    }
+}
+
+impl BoundFinding {
+    /// Returns whether the measure is within its bound, or `None` if it has no value.
+    pub fn met(&self) -> Option<bool> {
+        match self {
+            Self::Measured(_, fit) => Some(*fit == Fit::Within),
+            Self::Unmeasured(_) => None,
         }
     }
 }
 
 impl ExpectationReport {
-    /// Returns the verdict that the expectation names.
-    pub(super) fn verdict<'a>(&self, report: &'a Report) -> Option<&'a VerdictReport> {
-        let (Expected::Holds(check) | Expected::Violated(check)) = Expected::parse(&self.expect)
-        else {
-            return None;
-        };
-        report.verdicts.iter().find(|it| it.check == check)
+    /// Returns whether the expectation is met, or `None` if it cannot be checked.
+    pub fn met(&self) -> Option<bool> {
+        match self.outcome() {
+            Outcome::Met | Outcome::Reproduced(_) => Some(true),
+            Outcome::Cured(_) | Outcome::OutOfBounds | Outcome::Failed => Some(false),
+            Outcome::NotJudged => None,
+        }
     }
 
-    /// Returns the verdict that the expectation names, if the run gave its check nothing to test.
-    pub(super) fn untested<'a>(&self, report: &'a Report) -> Option<&'a VerdictReport> {
-        self.verdict(report).filter(|it| it.holds != it.outcome())
+    pub(super) fn outcome(&self) -> Outcome {
+        match self {
+            Self::Check(expected, found) => match (expected.verdict, found) {
+                (_, CheckFinding::Untested | CheckFinding::NoVerdict) => Outcome::NotJudged,
+                (ExpectedVerdict::Holds, CheckFinding::Holds) => Outcome::Met,
+                (ExpectedVerdict::Holds, CheckFinding::Violated) => Outcome::Failed,
+                (ExpectedVerdict::Violated, CheckFinding::Holds) => Outcome::Cured(expected.id()),
+                (ExpectedVerdict::Violated, CheckFinding::Violated) => {
+                    Outcome::Reproduced(expected.id())
+                }
+            },
+            Self::Bound(_, BoundFinding::Unmeasured(_)) => Outcome::NotJudged,
+            Self::Bound(_, BoundFinding::Measured(_, Fit::Within)) => Outcome::Met,
+            Self::Bound(..) => Outcome::OutOfBounds,
+            Self::Aborted(_) => Outcome::Failed,
+        }
     }
 
-    pub(super) fn outcome(&self) -> Outcome<'_> {
-        match (self.met, Expected::parse(&self.expect)) {
-            (None, _) => Outcome::NotJudged,
-            (Some(true), Expected::Violated(guarantee)) => Outcome::Reproduced(guarantee),
-            (Some(false), Expected::Violated(guarantee)) => Outcome::Cured(guarantee),
-            (Some(true), _) => Outcome::Met,
-            (Some(false), _) if self.measured.is_some() => Outcome::OutOfBounds,
-            (Some(false), _) => Outcome::Failed,
+    /// Returns the check that the expectation names.
+    pub(super) fn check(&self) -> Option<CheckId> {
+        match self {
+            Self::Check(expected, _) => Some(expected.id()),
+            _ => None,
+        }
+    }
+
+    /// Returns how the value of a bounded measure fits.
+    pub(super) fn fit(&self) -> Option<Fit> {
+        match self {
+            Self::Bound(_, BoundFinding::Measured(_, fit)) => Some(*fit),
+            _ => None,
+        }
+    }
+
+    /// Returns the value of a bounded measure.
+    pub fn measured(&self) -> Option<&str> {
+        match self {
+            Self::Bound(_, BoundFinding::Measured(value, _)) => Some(value),
+            _ => None,
+        }
+    }
+
+    /// Describes an unexpected result. The text is empty if a measured value says it all.
+    pub fn found(&self) -> &str {
+        match self {
+            Self::Check(..) if self.met() == Some(true) => "",
+            Self::Check(_, CheckFinding::Holds) => "it holds",
+            Self::Check(_, CheckFinding::Violated) => "it is violated",
+            Self::Check(_, CheckFinding::Untested) => "it was not tested",
+            Self::Check(_, CheckFinding::NoVerdict) => "it can't be checked",
+            Self::Bound(_, BoundFinding::Measured(_, fit)) => match fit {
+                Fit::Within | Fit::Missed => "",
+                Fit::Better => "(better than the bound)",
+                Fit::SetAside => "(a bound for the unchanged scenario)",
+            },
+            Self::Bound(_, BoundFinding::Unmeasured(reason)) | Self::Aborted(reason) => reason,
+        }
+    }
+
+    /// Returns the reason why the run gave the expected check nothing to test, if it did not.
+    pub(super) fn why_untested<'a>(&self, report: &'a Report) -> Option<&'a str> {
+        match &report.verdict(self.check()?)?.result {
+            CheckResult::Untested(reason) => Some(reason),
+            _ => None,
         }
     }
 
     pub(super) fn with_finding(&self) -> String {
-        let expect = readable(&self.expect);
-        match &self.measured {
-            Some(measured) if expect.ends_with(&format!(" is {measured}")) => expect,
-            Some(measured) => format!("{expect}; it is {measured}"),
-            None if self.found.is_empty() || self.met == Some(true) => expect,
+        let expect = match self {
+            Self::Bound(bound, _) => readable(bound),
+            other => other.to_string(),
+        };
+        match self {
+            Self::Bound(bound, BoundFinding::Measured(value, _)) if bound.limits() != *value => {
+                format!("{expect}; it is {value}")
+            }
             // The headline has the program's log, which follows the first line.
-            None if self.expect == RUNS_TO_ITS_END && self.found.contains('\n') => expect,
-            None => format!("{expect}; found: {}", self.found),
+            Self::Aborted(reason) if reason.contains('\n') => expect,
+            _ if self.measured().is_some() || self.found().is_empty() => expect,
+            _ => format!("{expect}; found: {}", self.found()),
         }
     }
 }
 
-/// Rewords an expectation for display. The original wording can repeat a word, but JSON and sweep
-/// files still use it to identify the expectation.
-fn readable(expect: &str) -> String {
-    let Expected::Bound(measure, Some(subject)) = Expected::parse(expect) else {
-        return expect.to_owned();
-    };
-    if measure == "operations" {
-        format!("the number of {subject}")
-    } else if subject.split(' ').next() == Some(measure) {
-        format!("{measure} of the replica named {subject}")
-    } else {
-        expect.to_owned()
+/// Formats what is expected. JSON and sweep files identify an expectation by this text.
+impl fmt::Display for ExpectationReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Check(expected, _) => expected.fmt(f),
+            Self::Bound(bound, _) => bound.fmt(f),
+            Self::Aborted(_) => f.write_str("the run comes to its end"),
+        }
+    }
+}
+
+/// Words a bound for display. Its stored wording can repeat a word.
+fn readable(bound: &Bound) -> String {
+    let limits = bound.limits();
+    match (bound.measure, &bound.subject) {
+        ("operations", subject) if *subject != Subject::Run => {
+            format!("the number{subject} is {limits}")
+        }
+        (measure, Subject::Replica(name)) if name == measure => {
+            format!("{measure} of the replica named {name} is {limits}")
+        }
+        _ => bound.to_string(),
     }
 }
 
@@ -133,11 +231,8 @@ pub(super) fn render(out: &mut Page, report: &Report, change: Option<&ChangedRun
     }
     out.section("Expectations");
     for expectation in &report.expectations {
-        let untested = expectation
-            .untested(report)
-            .and_then(|it| it.reason.as_ref());
-        if let Some(reason) = untested {
-            let text = format!("{}; {reason}", expectation.expect);
+        if let Some(reason) = expectation.why_untested(report) {
+            let text = format!("{expectation}; {reason}");
             out.paragraph(&pad("UNTESTED", 12), &text);
             continue;
         }
@@ -159,14 +254,8 @@ pub(super) fn render(out: &mut Page, report: &Report, change: Option<&ChangedRun
         };
         out.paragraph(&pad(mark, 12), &text);
     }
-    for verdict in report
-        .unexcused()
-        .filter(|verdict| !report.mentions(verdict))
-    {
-        let text = format!(
-            "{} is violated, which the file does not expect",
-            verdict.check
-        );
+    for check in report.unexpected() {
+        let text = format!("{check} is violated, which the file does not expect");
         out.paragraph(&pad("NOT MET", 12), &text);
     }
     if let Some(allowance) = report.allowance() {
@@ -180,12 +269,12 @@ pub(super) fn render(out: &mut Page, report: &Report, change: Option<&ChangedRun
 }
 
 fn conclusion(out: &mut Page, report: &Report) {
-    let cured: Vec<&str> = report
+    let cured: Vec<String> = report
         .expectations
         .iter()
-        .filter(|expectation| expectation.untested(report).is_none())
+        .filter(|expectation| expectation.why_untested(report).is_none())
         .filter_map(|expectation| match expectation.outcome() {
-            Outcome::Cured(guarantee) => Some(guarantee),
+            Outcome::Cured(guarantee) => Some(guarantee.to_string()),
             _ => None,
         })
         .collect();

@@ -9,11 +9,11 @@ use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::pad;
 use serde::Serialize;
 
+use super::Report;
 use super::latency::micros;
 use super::page::{Column, Page, Row};
 use super::roles::{NamedRole, label_in_role, label_when_deposed};
 use super::text::{micros_in_millis, nanos, plural};
-use super::{CommitFacts, Report, WriteWait};
 
 /// The maximum number of parked updates that the text report lists for each failover.
 const PARKED_SHOWN: usize = 5;
@@ -114,18 +114,28 @@ pub struct ParkedReport {
     pub value: Option<Value>,
 }
 
+/// The time that one write spent waiting at its leader after being appended to the leader's log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct WriteWait {
+    /// The time spent waiting for the leader's own disk.
+    pub disk: Span,
+    /// The additional time spent waiting for followers.
+    pub followers: Span,
+}
+
 impl CommitReport {
-    pub(super) fn new(facts: &CommitFacts) -> Option<Self> {
-        if facts.waits.is_empty() {
+    /// Summarises the waits of `writes`, if there are any.
+    pub fn new(mode: String, writes: &[WriteWait]) -> Option<Self> {
+        if writes.is_empty() {
             return None;
         }
         let waits = |of: fn(&WriteWait) -> Span| {
-            let mut waits_us: Vec<u64> = facts.waits.iter().map(|it| micros(of(it))).collect();
+            let mut waits_us: Vec<u64> = writes.iter().map(|it| micros(of(it))).collect();
             WaitReport::new(Percentiles::of(&mut waits_us))
         };
         Some(Self {
-            mode: facts.mode.clone(),
-            count: facts.waits.len() as u64,
+            mode,
+            count: writes.len() as u64,
             disk: waits(|wait| wait.disk),
             followers: waits(|wait| wait.followers),
         })
@@ -144,7 +154,7 @@ impl WaitReport {
 }
 
 impl FailoverReport {
-    pub(super) fn new(failover: &Failover) -> Self {
+    pub fn new(failover: &Failover) -> Self {
         let ms = Instant::as_millis_f64;
         let lost = failover.lost_between;
         Self {
@@ -169,7 +179,7 @@ impl FailoverReport {
 }
 
 impl VacancyReport {
-    fn new(vacancy: &Vacancy) -> Self {
+    pub fn new(vacancy: &Vacancy) -> Self {
         Self {
             arbiter: vacancy.arbiter.to_string(),
             epoch: vacancy.epoch,
@@ -177,26 +187,6 @@ impl VacancyReport {
             to_ms: vacancy.to.map(Instant::as_millis_f64),
             waits_for: vacancy.waits_for.clone(),
         }
-    }
-}
-
-impl Report {
-    /// Adds the periods in which no leader could be appointed.
-    #[must_use]
-    pub fn with_vacancies(mut self, vacancies: &[Vacancy]) -> Self {
-        self.vacancies = vacancies.iter().map(VacancyReport::new).collect();
-        self
-    }
-
-    /// Adds each new leader's acknowledgement rule if it differs from the previous leader's.
-    /// `mode_of` returns the rule for a replica's name.
-    #[must_use]
-    pub fn with_modes(mut self, mode_of: impl Fn(&str) -> String) -> Self {
-        for failover in &mut self.failovers {
-            let mode = mode_of(&failover.leader);
-            failover.mode = Some(mode).filter(|mode| *mode != mode_of(&failover.before));
-        }
-        self
     }
 }
 

@@ -1,20 +1,18 @@
 #![doc = include_str!("../README.md")]
 //!
-//! A session supplies its [`RunFacts`]. [`Report::new`] computes all counts, measures and
-//! descriptions once, and [`Report::to_json`] and [`Report::to_text`] only format them. A report is
-//! plain data with no references into the run. The same run always produces the same bytes.
+//! A [`Report`] is the typed result of a run, and plain data with no references into the run. It
+//! alone decides the [outcome](Report::conclusion) and the [status](Report::status). JSON and text
+//! are rendered from it, and nothing reads them back. The same run always produces the same bytes.
 //!
 //! ```text
-//!   RunFacts ──► Report ──► to_json            schema 1, a closed set of keys
-//!                      ├──► to_short_text      the outcome, its cause, a cure and one example
-//!                      ├──► to_detailed_text   every story and every table; part_text gives one part
-//!                      └──► to_text            the detailed text at 100 columns
+//!   Report ──► to_json            schema 1, a closed set of keys
+//!         ├──► to_short_text      the outcome, its cause, a cure and one example
+//!         ├──► to_detailed_text   every story and every table; part_text gives one part
+//!         └──► to_text            the detailed text at 100 columns
 //! ```
 //!
-//! A [`NarratedReport`] adds a narrative of the run (its *story*), which the session derives, and
-//! separate availability figures for reads and writes. All text is rendered from that type, and a
-//! plain [`Report`] is treated as having an empty story. A [`ChangedRun`] adds the guarantees that
-//! a change of settings fixed or broke.
+//! A sweep only counts results, so its reports are not [narrated](Report::narrate). A
+//! [`ChangedRun`] adds the guarantees that a change of settings fixed or broke.
 //!
 //! Latencies are measured from when the workload *intended* an operation to start. A client that
 //! waits for a slow response therefore does not hide the delay of its next operation (Gil Tene's
@@ -28,13 +26,13 @@
 mod change;
 pub mod clients;
 mod conclusion;
+mod diagnosis;
 mod example;
-pub mod expectations;
-mod facts;
+mod expectations;
 mod generated;
+mod json;
 pub mod latency;
 mod leaders;
-mod narrated;
 pub mod outcomes;
 mod page;
 pub mod roles;
@@ -49,32 +47,37 @@ mod summary;
 mod tests;
 pub mod text;
 mod times;
+mod verdicts;
 
 pub use change::ChangedRun;
 pub use clients::OutageReport;
-pub use conclusion::{BETTER_THAN_THE_BOUND, Conclusion, RUNS_TO_ITS_END};
-pub use facts::{CommitFacts, ExpectationFact, FaultFact, RunFacts, WriteWait};
+pub use conclusion::Conclusion;
+pub use diagnosis::{Diagnosis, OtherCure};
+pub use expectations::{BoundFinding, CheckFinding, ExpectationReport, Fit};
 pub use generated::GeneratedValues;
 pub use latency::Latency;
-pub use leaders::{CommitReport, FailoverReport, ParkedReport, VacancyReport, WaitReport};
-pub use narrated::{Diagnosis, Execution, NarratedReport, OtherCure};
+pub use leaders::{
+    CommitReport, FailoverReport, ParkedReport, VacancyReport, WaitReport, WriteWait,
+};
 pub use outcomes::CheckCounts;
 pub use shell::with_settings;
 pub use shell::{PROGRAM, replay_command, run_command, shell_word};
 pub use status::{Excuse, Status};
 pub use storage::{Number, StorageReport};
 pub use story::StoryLine;
+pub use verdicts::{CheckResult, VerdictReport, Violation, WitnessOperation};
 
-use seedbed_checkers::bounds::Apart;
-use seedbed_checkers::checkers::{Coverage, Judgement, NullRead, Verdict, Witness};
-use seedbed_checkers::history::{Completion, History, Operation, OperationId};
-use seedbed_checkers::measures::{self, Availability, Divergence, Loss, Staleness};
-use seedbed_sim::Instant;
-use seedbed_view::view::SectionView;
+use seedbed_checkers::bounds::{Amount, Apart};
+use seedbed_checkers::checkers::workloads::{ABSENT_KEY, OTHER_VALUE};
+use seedbed_checkers::checkers::{CheckId, Support};
+use seedbed_checkers::history::{Completion, History, Operation};
+use seedbed_checkers::measures::{self, Access, Availability, Divergence, Loss, Staleness};
+use seedbed_programs::Tier;
+use seedbed_view::view::{ProtocolSection, SectionView};
 use serde::Serialize;
 
-/// The version of the JSON format.
-pub const SCHEMA: u32 = 1;
+use page::Page;
+use story::{Excerpt, Limits};
 
 /// The width of [`Report::to_text`], in columns.
 pub const WIDTH_DEFAULT: usize = text::COLUMNS;
@@ -83,10 +86,8 @@ pub const WIDTH_DEFAULT: usize = text::COLUMNS;
 pub const WIDTH_MIN: usize = 40;
 
 /// The results of a run. All times are in virtual milliseconds.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Report {
-    /// The version of the format, which is 1.
-    pub schema: u32,
     /// The scenario's catalog name or file name.
     pub scenario: String,
     /// The scenario's title.
@@ -108,71 +109,90 @@ pub struct Report {
     /// The number of operations with each outcome.
     pub operations: OperationCounts,
     /// The checkers' verdicts.
-    #[serde(serialize_with = "outcomes::serialize")]
     pub verdicts: Vec<VerdictReport>,
     /// The scenario's expectations, and whether each is met.
     pub expectations: Vec<ExpectationReport>,
     /// The latencies of acknowledged operations for each function. If there are several workloads,
     /// these are followed by an entry for each combination of workload and function.
     pub latencies: Vec<Latency>,
-    /// The time that acknowledged writes spent waiting at their leader. Omitted if no write was
+    /// The time that acknowledged writes spent waiting at their leader. `None` if no write was
     /// acknowledged or if leaders cannot be inspected.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub commits: Option<CommitReport>,
     /// The maximum lag of each follower.
     pub lag: Vec<LagReport>,
-    /// The cost of each leader change. Omitted if the leader never changed.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The cost of each leader change.
     pub failovers: Vec<FailoverReport>,
     /// The periods in which an arbiter could not appoint a leader, and what it was waiting for.
-    /// Omitted if there were none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub vacancies: Vec<VacancyReport>,
-    /// The staleness of reads, or null if reads do not identify their writes.
+    /// The staleness of reads, or `None` if reads do not identify their writes.
     pub staleness: Option<Staleness>,
     /// The number and duration of the outages in which no client was served.
     pub availability: Availability,
-    /// The longest outage of any load or site, for reads, writes or both. Omitted if there was none.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The longest outage of any load or site, for reads, writes or both.
     pub worst_outage: Option<OutageReport>,
-    /// The number of acknowledged updates that are missing at the end, or null if the replicas did
+    /// The number of acknowledged updates that are missing at the end, or `None` if the replicas did
     /// not settle.
     pub loss: Option<Loss>,
-    /// The time during which the replicas had different contents. Omitted if only one replica
-    /// accepts writes.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The time during which the replicas had different contents. `None` if only one replica accepts
+    /// writes.
     pub apart: Option<ApartReport>,
-    /// The keys on which the replicas disagree at the end. Omitted if there are none or if they
-    /// cannot be determined.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The keys on which the replicas disagree at the end. `None` if there are none or if they cannot
+    /// be determined.
     pub divergence: Option<Divergence>,
-    /// The storage costs of each replica. Omitted if replicas cannot be inspected.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The storage costs of each replica. Empty if replicas cannot be inspected.
     pub storage: Vec<StorageReport>,
-    /// The faults that each nemesis (fault generator) injected with this seed. Omitted if the
-    /// scenario has no nemesis.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// The faults that each nemesis (fault generator) injected with this seed.
     pub nemeses: Vec<NemesisReport>,
     /// The faults, in the order in which they began.
     pub faults: Vec<FaultReport>,
     /// Warnings about the reliability of the reported numbers.
     pub warnings: Vec<String>,
     /// The number of operations that were due, but had not begun when the run ended.
-    #[serde(skip)]
     pub never_begun: u64,
-    /// The sections that are specific to the protocol family, as of the end of the run. Omitted if
-    /// there are none.
-    #[serde(
-        skip_serializing_if = "Vec::is_empty",
-        serialize_with = "sections::serialize"
-    )]
+    /// The sections that are specific to the protocol family, as of the end of the run.
+    pub protocol_sections: Vec<ProtocolSection>,
+    /// The same sections as charts, for JSON.
     pub sections: Vec<SectionView>,
     /// Whether the run has other settings than its file. It may then do better than the file expects.
-    #[serde(skip)]
     pub is_changed: bool,
     /// Whether the scenario is a script with a fault, whose refused requests may test a guarantee.
-    #[serde(skip)]
     pub is_faulty_script: bool,
+    /// Sentences that summarise the generated workload. Empty if the run had no generated workload.
+    pub summary: Vec<String>,
+    /// Scripted operations, faults, failovers and other milestones, in chronological order.
+    pub story: Vec<StoryLine>,
+    /// The availability of reads, or `None` if the run had no reads.
+    pub read_availability: Option<Availability>,
+    /// The availability of updates, or `None` if the run had no updates.
+    pub write_availability: Option<Availability>,
+    /// Paragraphs that explain why the anomaly occurred. Empty unless the caller has searched for
+    /// the cause.
+    pub cause: Vec<String>,
+    /// The causes and cures in brief, with one entry for each paragraph of `cause`.
+    pub diagnoses: Vec<Diagnosis>,
+    /// The values of the protocol's own measures.
+    pub measures: Vec<(&'static str, Amount)>,
+    /// Whether operations access replicated keys. Otherwise they are requests to services, for which
+    /// staleness and lost updates are not defined.
+    pub has_keys: bool,
+    /// The number of failed operations that got a right answer, such as "not found".
+    pub right_refusals: u64,
+    /// The renaming that the text applies to the values written by workloads.
+    pub generated_values: GeneratedValues,
+    /// The first part of the replay command. By default, it starts the program that defines the
+    /// scenario's protocol.
+    pub program: &'static str,
+    /// The way in which an outside program ran, if the scenario has one.
+    pub execution: Option<Execution>,
+}
+
+/// The way in which an outside program ran.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Execution {
+    /// The tier.
+    pub tier: Tier,
+    /// Whether the same seed, program and machine give the same run again.
+    pub repeatable: bool,
 }
 
 /// Statistics on the periods in which the replicas had different contents.
@@ -207,89 +227,6 @@ pub struct OperationCounts {
     /// The number of operations with an unknown outcome.
     pub info: u64,
 }
-
-/// The verdict of one checker.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct VerdictReport {
-    /// The checker's name and the parameters with which it was requested, such as
-    /// `bounded-staleness (versions 2)`.
-    pub check: String,
-    /// Whether the checker found no violation, or `None` if it reached no verdict. JSON has the
-    /// [`outcome`](Self::outcome) instead, which is also `None` for an untested check.
-    pub holds: Option<bool>,
-    /// The reason why the guarantee was not checked, or null if it was.
-    pub reason: Option<String>,
-    /// Whether the checker ran but could not decide, for example because its budget ran out.
-    /// Omitted if false.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub undecided: bool,
-    /// The reason why a violation need not fail the run.
-    #[serde(skip)]
-    pub excuse: Option<Excuse>,
-    /// The number of violations found.
-    pub violations: u64,
-    /// The time at which the first violation became visible.
-    pub at_ms: Option<f64>,
-    /// A one-line summary of the first violation. Empty if there is no violation.
-    pub summary: String,
-    /// The narrative of the first violation, one line per element.
-    pub story: Vec<String>,
-    /// The operations that prove the first violation, in order of invocation.
-    pub witness: Vec<WitnessOperation>,
-    /// The trace events that correspond to the witness's operations.
-    pub witness_events: Vec<u64>,
-}
-
-/// One of the operations that prove a violation.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct WitnessOperation {
-    /// The process that invoked the operation.
-    pub process: u32,
-    /// The session that the operation belongs to.
-    pub session: u32,
-    /// The user who invoked the operation.
-    pub user: String,
-    /// The operation's function: `read`, `write` or `delete`.
-    pub f: String,
-    /// The key that the operation accessed.
-    pub key: String,
-    /// The value that was written or read, or null if the key was absent.
-    pub value: Option<String>,
-    /// The operation's outcome: `ok`, `fail` or `info`.
-    pub r#type: String,
-    /// The time at which the operation was invoked.
-    pub invoked_ms: f64,
-    /// The time at which the operation completed, or null if it never did.
-    pub completed_ms: Option<f64>,
-    /// The replica that responded, if any.
-    pub node: Option<String>,
-    /// The trace event of the invocation.
-    pub invoked_event: u64,
-    /// The trace event of the completion.
-    pub completed_event: Option<u64>,
-}
-
-/// An expectation of the scenario, and its result.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct ExpectationReport {
-    /// The text of the expectation, such as `read-your-writes-in-real-time is violated`.
-    pub expect: String,
-    /// Whether the expectation is met, or null if it cannot be checked.
-    pub met: Option<bool>,
-    /// A description of the actual result. May be empty.
-    pub found: String,
-    /// The measured value. Omitted unless the expectation is numeric.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub measured: Option<String>,
-}
-
-/// An earlier name of [`LagReport`].
-#[deprecated(note = "use `LagReport`, in which `follower` is `node` and `time_max` is `ms_max`")]
-pub type LagFact = LagReport;
-
-/// An earlier name of [`NemesisReport`].
-#[deprecated(note = "use `NemesisReport`")]
-pub type NemesisFact = NemesisReport;
 
 /// The maximum lag of one follower.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -329,61 +266,70 @@ pub struct FaultReport {
 }
 
 impl Report {
-    /// Computes the report from the facts of a run.
-    pub fn new(facts: RunFacts) -> Self {
-        let history = &facts.history;
-        let coverage = Coverage::of(history, NullRead::Initial);
+    /// Creates a report with the measures that a closed history gives. A session adds the rest.
+    pub fn new(history: &History) -> Self {
         Self {
-            schema: SCHEMA,
-            digest: format!("{:016x}", facts.digest),
-            events: facts.events,
-            virtual_ms: facts.ended_at.as_millis_f64(),
             operations: count(history),
-            verdicts: facts
-                .verdicts
-                .iter()
-                .enumerate()
-                .map(|(index, verdict)| VerdictReport {
-                    excuse: facts.excuses.get(index).copied().flatten(),
-                    ..VerdictReport::new(history, verdict, &coverage)
-                })
-                .collect(),
             latencies: latency::measure(history),
-            commits: CommitReport::new(&facts.commits),
-            lag: facts.lag,
-            failovers: facts.failovers.iter().map(FailoverReport::new).collect(),
-            vacancies: Vec::new(),
-            apart: None,
             staleness: measures::staleness(history),
             availability: measures::availability(history),
             worst_outage: OutageReport::worst(history),
-            loss: facts.loss,
-            divergence: facts.divergence.filter(|it| it.keys > 0),
-            storage: facts.storage.iter().map(StorageReport::new).collect(),
-            nemeses: facts.nemeses,
-            faults: facts.faults.iter().map(FaultReport::new).collect(),
-            expectations: facts
-                .expectations
-                .into_iter()
-                .map(ExpectationReport::new)
-                .collect(),
-            scenario: facts.scenario,
-            title: facts.title,
-            chapter: facts.chapter,
-            teaches: facts.teaches,
-            seed: facts.seed,
-            ended: facts.ended,
-            warnings: facts.warnings,
-            never_begun: 0,
-            sections: Vec::new(),
-            is_changed: false,
-            is_faulty_script: facts.is_faulty_script,
+            program: PROGRAM,
+            ..Self::default()
         }
+    }
+
+    /// Adds the `story`, and the facts that only a reader needs. `is_generated` returns whether an
+    /// operation was issued by a generated workload.
+    pub fn narrate(
+        &mut self,
+        history: &History,
+        support: &[(&str, Support)],
+        story: Vec<StoryLine>,
+        is_generated: &dyn Fn(&Operation) -> bool,
+    ) {
+        let availability = |access: Access| {
+            let was_tried = history.operations().any(|it| access.includes(it));
+            was_tried.then(|| measures::availability_of(history, access))
+        };
+        let right_refusals = history.operations().filter(|it| is_right_refusal(it));
+        self.story = story;
+        self.summary = summary::sentences(self, history, self.has_keys, is_generated);
+        self.right_refusals = right_refusals.count() as u64;
+        self.read_availability = availability(Access::Reads);
+        self.write_availability = availability(Access::Writes);
+        self.add_evidence(history, support);
+    }
+
+    /// Returns the verdict of a check, or of the check with a given label.
+    pub fn verdict<C>(&self, check: C) -> Option<&VerdictReport>
+    where
+        CheckId: PartialEq<C>,
+    {
+        self.verdicts.iter().find(|verdict| verdict.check == check)
+    }
+
+    /// Returns the violated check that the headline describes.
+    pub fn headline_check(&self) -> Option<CheckId> {
+        short::headline_verdict(self).map(|(check, _)| check)
+    }
+
+    /// Returns the main lines of the story, each with its text in a report.
+    pub fn short_story(&self) -> Vec<(&StoryLine, String)> {
+        let excerpt = Excerpt::new(
+            self,
+            Limits {
+                lines: 14,
+                repetitions: 3,
+            },
+        );
+        let lines = excerpt.shown();
+        (lines.map(|it| (it, self.generated_values.rename(&it.text)))).collect()
     }
 
     /// Returns the report as a single line of JSON, without a trailing newline.
     pub fn to_json(&self) -> String {
-        serde_json::to_string(self).expect("a report holds only numbers, strings and lists")
+        json::render(self, None)
     }
 
     /// Returns the report as human-readable text. The text is at most 100 columns wide, has no
@@ -395,116 +341,37 @@ impl Report {
     /// Returns the short report, wrapped at `width` columns. It starts with the outcome. Only commands
     /// and options may exceed the width, so that they can be pasted.
     pub fn to_short_text(&self, width: usize) -> String {
-        NarratedReport::from(self.clone()).to_short_text(width)
+        short::render(self, width, None).into_text()
     }
 
     /// Returns the report with every narrative and every table, wrapped at `width` columns.
     pub fn to_detailed_text(&self, width: usize) -> String {
-        NarratedReport::from(self.clone()).to_detailed_text(width)
+        text::render(self, width, None).into_text()
     }
 
     /// Returns one part of the report with its heading, wrapped at `width` columns. `title` names a
     /// part of the detailed report, such as `Verdicts`, or is `What happened` for the top of the short one.
     /// Returns `None` if no part has this title.
     pub fn part_text(&self, title: &str, width: usize) -> Option<String> {
-        NarratedReport::from(self.clone()).part_text(title, width)
-    }
-}
-
-impl VerdictReport {
-    fn new(history: &History, verdict: &Verdict, coverage: &Coverage) -> Self {
-        let mut report = Self {
-            check: verdict.label(),
-            holds: verdict.holds(),
-            reason: None,
-            undecided: matches!(verdict.judgement, Judgement::Undecided(_)),
-            excuse: None,
-            violations: 0,
-            at_ms: None,
-            summary: String::new(),
-            story: Vec::new(),
-            witness: Vec::new(),
-            witness_events: Vec::new(),
-        };
-        match &verdict.judgement {
-            // An invariant needs no operations, and the run says whether anything tested it.
-            Judgement::Holds if seedbed_checkers::checkers::invariants::includes(verdict.check) => {
-            }
-            Judgement::Holds => report.reason = coverage.untested(verdict.check).map(str::to_owned),
-            Judgement::NotJudged(reason) | Judgement::Undecided(reason) => {
-                report.reason = Some(reason.clone());
-            }
-            Judgement::Violated { first, count } => report.tell(history, first, *count),
+        if title == "What happened" {
+            return Some(self.answer_text(&self.conclusion().to_string(), width));
         }
-        report
+        text::render(self, width, None).part(title)
     }
 
-    fn tell(&mut self, history: &History, witness: &Witness, count: u64) {
-        self.violations = count;
-        self.at_ms = Some(witness.at.as_millis_f64());
-        self.summary.clone_from(&witness.summary);
-        self.story.clone_from(&witness.story);
-        self.witness = witness
-            .operations
-            .iter()
-            .map(|&id| WitnessOperation::new(history, id))
-            .collect();
-        self.witness_events = witness.events.iter().map(|event| event.0).collect();
+    /// Returns the top of the short report: the headline under `label`, the cause, a cure and an
+    /// example.
+    pub fn answer_text(&self, label: &str, width: usize) -> String {
+        Page::write(width, &self.generated_values, |out| {
+            short::answer(out, self, label, None);
+        })
+        .into_text()
     }
 }
 
-impl WitnessOperation {
-    fn new(history: &History, id: OperationId) -> Self {
-        let operation = history.operation(id);
-        let completed = operation.completed.as_ref();
-        Self {
-            process: operation.process.0,
-            session: operation.session.0,
-            user: operation.user.to_string(),
-            f: operation.function.name().to_owned(),
-            key: operation.key.to_string(),
-            value: value(operation),
-            r#type: operation
-                .completion()
-                .map_or("info", Completion::name)
-                .to_owned(),
-            invoked_ms: operation.invoked_at.as_millis_f64(),
-            completed_ms: completed.map(|c| c.at.as_millis_f64()),
-            node: completed
-                .and_then(|c| c.replica.as_ref())
-                .map(ToString::to_string),
-            invoked_event: operation.invoked_by.0,
-            completed_event: completed.map(|c| c.by.0),
-        }
-    }
-}
-
-impl ExpectationReport {
-    fn new(fact: ExpectationFact) -> Self {
-        Self {
-            expect: fact.text,
-            met: fact.met,
-            found: fact.found,
-            measured: fact.measured,
-        }
-    }
-}
-
-impl FaultReport {
-    fn new(fact: &FaultFact) -> Self {
-        Self {
-            fault: fact.what.clone(),
-            from_ms: fact.from.as_millis_f64(),
-            to_ms: fact.to.map(Instant::as_millis_f64),
-        }
-    }
-}
-
-fn value(operation: &Operation) -> Option<String> {
-    operation
-        .written()
-        .or_else(|| operation.returned())
-        .map(ToString::to_string)
+fn is_right_refusal(operation: &Operation) -> bool {
+    let is_right = |reason: &str| [ABSENT_KEY, OTHER_VALUE].contains(&reason);
+    matches!(operation.completion(), Some(Completion::Fail(reason)) if is_right(reason))
 }
 
 fn count(history: &History) -> OperationCounts {

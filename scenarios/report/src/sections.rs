@@ -6,7 +6,7 @@ use seedbed_view::view::{
     FactView, GraphView, ProtocolSection, RowView, SectionKind, SectionView, SeriesView,
     StorageView, TableView,
 };
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 use super::Report;
 use super::page::Page;
@@ -14,17 +14,15 @@ use super::text::{COLUMNS, plural};
 
 impl Report {
     /// Adds the sections that are marked for inclusion in reports.
-    #[must_use]
-    pub fn with_sections(mut self, sections: &[SectionView]) -> Self {
-        let reported = sections.iter().filter(|section| section.is_reported);
-        self.sections = reported.cloned().collect();
-        self
+    pub fn add_sections(&mut self, sections: Vec<ProtocolSection>, charts: Vec<SectionView>) {
+        (self.protocol_sections).extend(sections.into_iter().filter(|section| section.is_reported));
+        (self.sections).extend(charts.into_iter().filter(|chart| chart.is_reported));
     }
 }
 
 /// A section in the report's JSON format.
 #[derive(Serialize)]
-struct SectionJson<'a> {
+pub(super) struct SectionJson<'a> {
     /// The section's title, such as `Logs`.
     title: &'a str,
     /// A one-line summary of the section. May be empty.
@@ -33,12 +31,9 @@ struct SectionJson<'a> {
     facts: &'a [FactView],
 }
 
-/// Serialises sections in the report's JSON format.
-pub(super) fn serialize<S: Serializer>(
-    sections: &[SectionView],
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    serializer.collect_seq(sections.iter().map(|section| SectionJson {
+/// Converts charts to the JSON format.
+pub(super) fn charts(sections: &[SectionView]) -> Vec<SectionJson<'_>> {
+    Vec::from_iter(sections.iter().map(|section| SectionJson {
         title: &section.title,
         summary: &section.aside,
         rows: &section.bars.rows,

@@ -1,5 +1,6 @@
 //! The short report: the outcome, its cause, a cure, one example, and a line for everything else.
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_ordered::SortSlice;
 use seedbed_text::words::list;
 
@@ -7,8 +8,8 @@ use super::expectations::Outcome;
 use super::page::Page;
 use super::text::{self, short_label as label};
 use super::{
-    ChangedRun, Conclusion, Diagnosis, NarratedReport, VacancyReport, VerdictReport, example,
-    run_command, sections, with_settings,
+    ChangedRun, Conclusion, Diagnosis, Report, VacancyReport, Violation, example, run_command,
+    sections, with_settings,
 };
 
 /// The maximum number of lines for a protocol's own table or chart.
@@ -23,7 +24,10 @@ const NOTABLE_VACANCY_MS: u64 = 1_000;
 /// The tables that show a script's operations better than a timeline does.
 const OPERATION_TABLES: [&str; 2] = ["Transactions", "Quorums"];
 
-pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&ChangedRun>) -> Page {
+/// A violated check.
+type Violated<'a> = (CheckId, &'a Violation);
+
+pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun>) -> Page {
     Page::write(columns, &report.generated_values, |out| {
         answer(out, report, &report.conclusion().to_string(), change);
         out.line("");
@@ -57,25 +61,20 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
 }
 
 /// Returns the reason for the outcome, with the name of the anomaly if a diagnosis gives it.
-pub(super) fn headline(report: &NarratedReport) -> String {
+pub(super) fn headline(report: &Report) -> String {
     match headline_verdict(report) {
         Some(verdict) => harm(report, verdict),
-        None => report.headline_with(report.right_refusals),
+        None => report.headline(),
     }
 }
 
 /// Returns the violation that the headline describes.
-pub(super) fn headline_verdict(report: &NarratedReport) -> Option<&VerdictReport> {
+pub(super) fn headline_verdict(report: &Report) -> Option<Violated<'_>> {
     anomalies(report).first().map(|group| group[0])
 }
 
 /// Writes the headline, the cause, a cure and one example.
-pub(super) fn answer(
-    out: &mut Page,
-    report: &NarratedReport,
-    word: &str,
-    change: Option<&ChangedRun>,
-) {
+pub(super) fn answer(out: &mut Page, report: &Report, word: &str, change: Option<&ChangedRun>) {
     // A program's log follows the first line.
     let headline = headline(report);
     match headline.split_once('\n') {
@@ -88,7 +87,7 @@ pub(super) fn answer(
     let verdict = headline_verdict(report);
     // An incident that violates no check, such as a split brain, leads to those that follow it.
     let is_its_cause = |it: &&Diagnosis| {
-        it.checks.is_empty() || verdict.is_none_or(|verdict| it.checks.contains(&verdict.check))
+        it.checks.is_empty() || verdict.is_none_or(|(check, _)| it.checks.contains(&check))
     };
     let diagnosis = report
         .diagnoses
@@ -130,18 +129,9 @@ pub(super) fn answer(
     }
 }
 
-fn diagnosis_of<'a>(report: &'a NarratedReport, verdict: &VerdictReport) -> Option<&'a Diagnosis> {
-    report
-        .diagnoses
-        .iter()
-        .find(|it| it.checks.contains(&verdict.check))
-}
-
-fn harm(report: &NarratedReport, verdict: &VerdictReport) -> String {
-    report.harm(
-        verdict,
-        diagnosis_of(report, verdict).map_or("", |it| &it.anomaly),
-    )
+fn harm(report: &Report, (check, violation): Violated<'_>) -> String {
+    let diagnosis = (report.diagnoses.iter()).find(|it| it.checks.contains(&check));
+    report.harm(check, violation, diagnosis.map_or("", |it| &it.anomaly))
 }
 
 fn cure(out: &mut Page, label: &str, settings: &[String], effect: &str) {
@@ -153,7 +143,7 @@ fn cure(out: &mut Page, label: &str, settings: &[String], effect: &str) {
     }
 }
 
-fn other_verdicts(out: &mut Page, report: &NarratedReport) {
+fn other_verdicts(out: &mut Page, report: &Report) {
     let groups = anomalies(report);
     let mut unnamed = Vec::new();
     for (index, group) in groups.iter().enumerate() {
@@ -163,7 +153,7 @@ fn other_verdicts(out: &mut Page, report: &NarratedReport) {
         unnamed.extend(
             group[usize::from(index <= LISTED_MAX)..]
                 .iter()
-                .map(|it| &*it.check),
+                .map(|(check, _)| check.to_string()),
         );
     }
     if !unnamed.is_empty() {
@@ -179,29 +169,29 @@ fn other_verdicts(out: &mut Page, report: &NarratedReport) {
     let undecided = report
         .verdicts
         .iter()
-        .filter(|it| it.undecided && Some(*it) != in_headline);
-    for same in Vec::from_iter(undecided).chunk_by(|one, next| one.reason == next.reason) {
-        let checks = Vec::from_iter(same.iter().map(|it| &*it.check)).join(", ");
-        let reason = same[0].reason.as_deref().unwrap_or_default();
+        .filter(|it| it.is_undecided() && Some(*it) != in_headline);
+    for same in Vec::from_iter(undecided).chunk_by(|one, next| one.reason() == next.reason()) {
+        let checks = CheckId::labels(same.iter().map(|it| it.check)).join(", ");
+        let reason = same[0].reason().unwrap_or_default();
         out.paragraph(&label("Unknown"), &format!("{checks}: {reason}"));
     }
     for (name, outcome) in [("Held", Some(true)), ("Untested", None)] {
         let verdicts = report
             .verdicts
             .iter()
-            .filter(|it| it.outcome() == outcome && !it.undecided);
-        let checks = Vec::from_iter(verdicts.map(|it| &*it.check));
+            .filter(|it| it.outcome() == outcome && !it.is_undecided());
+        let checks = CheckId::labels(verdicts.map(|it| it.check));
         if !checks.is_empty() {
             out.paragraph(&label(name), &checks.join(", "));
         }
     }
 }
 
-fn expectations(out: &mut Page, report: &NarratedReport, change: Option<&ChangedRun>) {
+fn expectations(out: &mut Page, report: &Report, change: Option<&ChangedRun>) {
     let mut measured = 0;
     for it in &report.expectations {
         let (name, text) = match it.outcome() {
-            Outcome::Met if it.measured.is_some() && measured < LISTED_MAX => {
+            Outcome::Met if it.measured().is_some() && measured < LISTED_MAX => {
                 measured += 1;
                 ("Measured", it.with_finding())
             }
@@ -210,7 +200,7 @@ fn expectations(out: &mut Page, report: &NarratedReport, change: Option<&Changed
             Outcome::OutOfBounds if !report.unmet().any(|unmet| unmet == it) => {
                 ("Differs", it.with_finding())
             }
-            Outcome::Cured(check) if it.untested(report).is_none() => (
+            Outcome::Cured(check) if it.why_untested(report).is_none() => (
                 "NOT MET",
                 format!(
                     "{check} holds, but the file expects a violation. If you meant to remove it, set verdict = \"holds\"."
@@ -232,34 +222,27 @@ fn expectations(out: &mut Page, report: &NarratedReport, change: Option<&Changed
 
 /// Returns the violated verdicts, grouped by anomaly. Those that fail the run come first, and then
 /// those whose incidents were earliest.
-fn anomalies(report: &NarratedReport) -> Vec<Vec<&VerdictReport>> {
+fn anomalies(report: &Report) -> Vec<Vec<Violated<'_>>> {
     let mut violations = Vec::from_iter(report.violations());
-    violations.order_by_key(|verdict| {
-        let mut expectations = report.expectations.iter();
-        let expectation = expectations.find(|it| {
-            it.verdict(report)
-                .is_some_and(|it| it.check == verdict.check)
-        });
-        let incident = report
-            .diagnoses
-            .iter()
-            .position(|it| it.checks.contains(&verdict.check));
+    violations.order_by_key(|&(check, violation)| {
+        let expectation = report.expectation_of(check);
+        let incident = (report.diagnoses.iter()).position(|it| it.checks.contains(&check));
         (
-            expectation.is_none_or(|it| it.met != Some(false)),
-            report.excuse_of(verdict).is_some(),
+            expectation.is_none_or(|it| it.met() != Some(false)),
+            report.excuse_of(violation).is_some(),
             // Half of a transaction explains any anomaly of isolation that follows from it.
-            verdict.check != "atomicity",
+            check != "atomicity",
             incident.unwrap_or(usize::MAX),
             expectation.is_none(),
-            verdict.at_ms.map(text::nanos),
-            verdict.check.len(),
+            violation.at,
+            check.to_string().len(),
         )
     });
-    let mut groups: Vec<Vec<&VerdictReport>> = Vec::new();
+    let mut groups: Vec<Vec<Violated<'_>>> = Vec::new();
     for verdict in violations {
         match groups
             .iter_mut()
-            .find(|group| group.iter().any(|it| is_same_anomaly(it, verdict)))
+            .find(|group| group.iter().any(|it| is_same_anomaly(it.1, verdict.1)))
         {
             Some(group) => group.push(verdict),
             None => groups.push(vec![verdict]),
@@ -270,13 +253,12 @@ fn anomalies(report: &NarratedReport) -> Vec<Vec<&VerdictReport>> {
 
 /// Returns whether two checkers found the same anomaly. They did if the evidence of one is
 /// contained in that of the other, or if a single operation revealed both violations.
-fn is_same_anomaly(one: &VerdictReport, other: &VerdictReport) -> bool {
-    let revealed_both = one.at_ms == other.at_ms
-        && one
-            .witness
-            .iter()
-            .any(|it| it.completed_ms == one.at_ms && other.witness.contains(it));
-    let is_within = |part: &VerdictReport, whole: &VerdictReport| {
+fn is_same_anomaly(one: &Violation, other: &Violation) -> bool {
+    let revealed_both = one.at == other.at
+        && one.witness.iter().any(|it| {
+            it.completed_ms == Some(one.at.as_millis_f64()) && other.witness.contains(it)
+        });
+    let is_within = |part: &Violation, whole: &Violation| {
         !part.witness.is_empty() && part.witness.iter().all(|it| whole.witness.contains(it))
     };
     revealed_both || is_within(one, other) || is_within(other, one)

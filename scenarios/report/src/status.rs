@@ -3,12 +3,13 @@
 //! The [outcome](super::Conclusion) says what happened, whatever the file expects. The status
 //! follows the outcome, except where the file expects or allows it.
 
-use seedbed_text::words::list;
-use serde::Serialize;
+use std::borrow::Borrow;
 
-use super::conclusion::{BETTER_THAN_THE_BOUND, RUNS_TO_ITS_END, SET_ASIDE};
+use seedbed_checkers::checkers::CheckId;
+use seedbed_text::words::list;
+
 use super::expectations::Outcome;
-use super::{ExpectationReport, Report, VerdictReport};
+use super::{ExpectationReport, Fit, Report, Violation};
 
 /// The result of a run as a test, or of several runs. A later variant is worse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,8 +34,7 @@ impl Status {
 }
 
 /// The reason why a violation does not fail its run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Excuse {
     /// The file expects the violation, or bounds the loss that it reports.
     Expected,
@@ -46,7 +46,7 @@ pub enum Excuse {
 }
 
 /// Returns the sentence that states the exception for the stale reads that violate `checks`.
-pub fn allowed_staleness(checks: &[&str]) -> String {
+pub fn allowed_staleness(checks: &[impl Borrow<str>]) -> String {
     format!(
         "Stale reads pass, because neither the file nor its design promises {}.",
         list(checks)
@@ -57,8 +57,7 @@ impl Report {
     /// Returns whether the run passes, fails or is undecided.
     pub fn status(&self) -> Status {
         // The measures of an aborted run mean nothing.
-        let is_aborted = (self.expectations.iter()).any(|one| one.expect == RUNS_TO_ITS_END);
-        let is_contradicted = !is_aborted && self.unmet().any(|one| one.met.is_some());
+        let is_contradicted = self.abort().is_none() && self.unmet().any(|one| one.met().is_some());
         if is_contradicted || self.unexcused().next().is_some() {
             Status::Failed
         } else if self.open_doubt().is_some() {
@@ -83,36 +82,48 @@ impl Report {
     /// Iterates over the expectations that apply, and that are not met or could not be checked.
     pub fn unmet(&self) -> impl Iterator<Item = &ExpectationReport> {
         self.expectations.iter().filter(|expectation| {
-            expectation.met != Some(true) && !(self.is_changed && expectation.is_improved_on())
+            expectation.met() != Some(true) && !(self.is_changed && expectation.is_improved_on())
         })
     }
 
-    /// Iterates over the violations that fail the run.
-    pub fn unexcused(&self) -> impl Iterator<Item = &VerdictReport> {
+    /// Iterates over the checks whose violations fail the run.
+    pub fn unexcused(&self) -> impl Iterator<Item = CheckId> {
+        self.violations_with(None)
+    }
+
+    /// Like [`unexcused`](Self::unexcused), but only those that no expectation names.
+    pub fn unexpected(&self) -> impl Iterator<Item = CheckId> {
+        (self.unexcused()).filter(|check| self.expectation_of(*check).is_none())
+    }
+
+    fn violations_with(&self, excuse: Option<Excuse>) -> impl Iterator<Item = CheckId> {
         self.violations()
-            .filter(|verdict| self.excuse_of(verdict).is_none())
+            .filter(move |(_, violation)| self.excuse_of(violation) == excuse)
+            .map(|(check, _)| check)
     }
 
     /// Returns the excuse that applies to a violation.
-    pub(super) fn excuse_of(&self, verdict: &VerdictReport) -> Option<Excuse> {
-        (verdict.excuse)
+    pub(super) fn excuse_of(&self, violation: &Violation) -> Option<Excuse> {
+        (violation.excuse)
             .filter(|excuse| *excuse != Excuse::Unpromised || !self.expectations.is_empty())
     }
 
     /// Returns what keeps a run from passing although nothing fails it.
     pub fn open_doubt(&self) -> Option<String> {
         // An expected failure accounts for the harm that follows it, but a stale read causes none.
-        let expects_failure = self.violations().any(|verdict| match verdict.excuse {
-            Some(Excuse::Expected) => !is_about_staleness(verdict.name()),
-            // The expected stale read is how a client saw this loss.
-            Some(Excuse::SameOperations) => verdict.check == "durability",
-            Some(Excuse::Unpromised) | None => false,
-        });
+        let expects_failure = self
+            .violations()
+            .any(|(check, violation)| match violation.excuse {
+                Some(Excuse::Expected) => !is_about_staleness(check.name),
+                // The expected stale read is how a client saw this loss.
+                Some(Excuse::SameOperations) => check == "durability",
+                Some(Excuse::Unpromised) | None => false,
+            });
         // A script can pass by having its requests refused, as a fixed design refuses an unsafe write.
         let expects_refusal = self.is_faulty_script
             && self.operations.ok == 0
             && self.main_doubt().is_none()
-            && (self.expectations.iter()).any(|expectation| expectation.verdict(self).is_some());
+            && (self.verdicts.iter()).any(|verdict| self.expectation_of(verdict.check).is_some());
         let is_accounted_for =
             (expects_failure || expects_refusal) && self.unmet().next().is_none();
         self.doubt().filter(|_| !is_accounted_for)
@@ -120,15 +131,13 @@ impl Report {
 
     /// Returns the statement of the exception for stale reads, if the run needs it.
     pub(super) fn allowance(&self) -> Option<String> {
-        let allowed = (self.violations())
-            .filter(|verdict| self.excuse_of(verdict) == Some(Excuse::Unpromised));
-        let checks = Vec::from_iter(allowed.map(|verdict| &*verdict.check));
+        let checks = CheckId::labels(self.violations_with(Some(Excuse::Unpromised)));
         (!checks.is_empty()).then(|| allowed_staleness(&checks))
     }
 
     /// Returns the sentence that explains the status, unless an unmet expectation does.
     pub(super) fn status_sentence(&self) -> Option<String> {
-        let unexpected = Vec::from_iter(self.unexcused().map(|verdict| &*verdict.check));
+        let unexpected = CheckId::labels(self.unexcused());
         let shows_anomaly = (self.expectations.iter())
             .any(|expectation| matches!(expectation.outcome(), Outcome::Reproduced(_)));
         let text = match self.status() {
@@ -159,7 +168,7 @@ impl ExpectationReport {
     /// Such an expectation describes the file's own settings, so it does not apply to changed ones.
     fn is_improved_on(&self) -> bool {
         matches!(self.outcome(), Outcome::Cured(_))
-            || [BETTER_THAN_THE_BOUND, SET_ASIDE].contains(&&*self.found)
+            || matches!(self.fit(), Some(Fit::Better | Fit::SetAside))
     }
 }
 

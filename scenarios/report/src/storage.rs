@@ -28,7 +28,7 @@ pub enum Number {
 }
 
 impl StorageReport {
-    pub(super) fn new(seen: &ReplicaSeen) -> Self {
+    pub fn new(seen: &ReplicaSeen) -> Self {
         let measured = bounds::CATALOG.iter().filter_map(|entry| {
             let Measured::Replica(take) = entry.of else {
                 return None;

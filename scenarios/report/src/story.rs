@@ -10,7 +10,7 @@ use seedbed_text::layout::width;
 use seedbed_text::words::list;
 use serde::Serialize;
 
-use super::NarratedReport;
+use super::Report;
 use super::page::Page;
 use super::text::{nanos, plural, shown_time};
 
@@ -110,7 +110,7 @@ pub(super) struct Excerpt<'a> {
 }
 
 impl<'a> Excerpt<'a> {
-    pub(super) fn new(report: &'a NarratedReport, limits: Limits) -> Self {
+    pub(super) fn new(report: &'a Report, limits: Limits) -> Self {
         let story = report.story.as_slice();
         let mut is_shown = vec![story.len() <= limits.lines; story.len()];
         let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
@@ -130,7 +130,9 @@ impl<'a> Excerpt<'a> {
         for &(_, index) in ranked.iter().take(limits.lines) {
             is_shown[index] = true;
         }
-        let witnesses = report.verdicts.iter().flat_map(|verdict| &verdict.witness);
+        let witnesses = report
+            .violations()
+            .flat_map(|(_, verdict)| &verdict.witness);
         let evidence: BTreeSet<u64> = witnesses.map(|it| it.invoked_event).collect();
         for (index, line) in story.iter().enumerate() {
             is_shown[index] |= matches!(

@@ -1,9 +1,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use seedbed_checkers::bounds::{LsmSeen, ReplicaSeen, StorageSeen};
+use seedbed_checkers::bounds::{Bound, LsmSeen, ReplicaSeen, StorageSeen, Subject};
 use seedbed_checkers::checkers::{
-    FinalState, KeyRange, Ladder, ReplicaContents, Terms, judge_final,
+    ExpectedVerdict, FinalState, Judgement, KeyRange, Ladder, ReplicaContents, Terms, Verdict,
+    judge_final,
 };
 use seedbed_checkers::failovers::{Failover, Recoverable};
 use seedbed_checkers::history::{Completed, Function, Invocation, ProcessId, SessionId};
@@ -133,7 +134,7 @@ fn failover() -> Failover {
     }
 }
 
-fn facts() -> RunFacts {
+fn report() -> Report {
     let history = history();
     let mut ladder = Ladder::new();
     ladder.observe(&history, &mut Vec::new());
@@ -157,7 +158,25 @@ fn facts() -> RunFacts {
             "the search took more than its budget of states".to_owned(),
         ),
     });
-    RunFacts {
+    let expectation = |check, verdict, found| {
+        ExpectationReport::Check(CheckId::plain(check).expecting(verdict), found)
+    };
+    let bound = Bound {
+        measure: "write-amplification",
+        subject: Subject::Replica("leader".to_owned()),
+        times_that_of: None,
+        at_least: None,
+        at_most: Some(5_000_000),
+    };
+    let waits = Vec::from_iter((1..=100).map(|n| WriteWait {
+        disk: Span::from_micros(500),
+        followers: Span::from_micros(n * 20),
+    }));
+    let down = ReplicaSeen {
+        name: "follower-1".to_owned(),
+        ..ReplicaSeen::default()
+    };
+    let mut report = Report {
         scenario: "ddia/5-3".to_owned(),
         title: "A user reads stale data after their own write".to_owned(),
         chapter: "Replication lag".to_owned(),
@@ -165,51 +184,28 @@ fn facts() -> RunFacts {
                   looks to them as if the data that they submitted was lost.\n\nRouting the user's own reads to the leader helps."
             .to_owned(),
         seed: 42,
-        digest: 0x00ab_cdef_0123_4567,
+        digest: "00abcdef01234567".to_owned(),
         events: 1_234_567,
-        ended_at,
+        virtual_ms: ended_at.as_millis_f64(),
         ended: "the duration was over and the replicas settled".to_owned(),
-        history,
-        excuses: vec![Some(Excuse::Expected)],
-        is_faulty_script: false,
-        verdicts,
+        has_keys: true,
+        verdicts: VerdictReport::all(&history, verdicts, &[Some(Excuse::Expected)], &[]),
         expectations: vec![
-            ExpectationFact {
-                text: "read-your-writes-in-real-time is violated".to_owned(),
-                met: Some(true),
-                found: "it is".to_owned(),
-                measured: None,
-            },
-            ExpectationFact {
-                text: "monotonic-reads-in-real-time is violated".to_owned(),
-                met: Some(false),
-                found: "it holds".to_owned(),
-                measured: None,
-            },
-            ExpectationFact {
-                text: "write-amplification of leader is at most 5.0".to_owned(),
-                met: Some(true),
-                found: String::new(),
-                measured: Some("3.214".to_owned()),
-            },
-            ExpectationFact {
-                text: "linearizable holds".to_owned(),
-                met: None,
-                found: String::new(),
-                measured: None,
-            },
+            expectation("read-your-writes-in-real-time", ExpectedVerdict::Violated, CheckFinding::Violated),
+            expectation("monotonic-reads-in-real-time", ExpectedVerdict::Violated, CheckFinding::Holds),
+            ExpectationReport::Bound(bound, BoundFinding::Measured("3.214".to_owned(), Fit::Within)),
+            expectation("linearizable", ExpectedVerdict::Holds, CheckFinding::NoVerdict),
         ],
-        nemeses: Vec::new(),
         faults: vec![
-            FaultFact {
-                what: "delay leader ⇄ follower-2 by 60 ms".to_owned(),
-                from: Instant::ZERO,
-                to: Some(Instant::from_millis(1_500)),
+            FaultReport {
+                fault: "delay leader ⇄ follower-2 by 60 ms".to_owned(),
+                from_ms: 0.0,
+                to_ms: Some(1_500.0),
             },
-            FaultFact {
-                what: "crash follower-1".to_owned(),
-                from: Instant::from_millis(40),
-                to: None,
+            FaultReport {
+                fault: "crash follower-1".to_owned(),
+                from_ms: 40.0,
+                to_ms: None,
             },
         ],
         lag: vec![
@@ -226,37 +222,36 @@ fn facts() -> RunFacts {
                 ms_max: 60.0,
             },
         ],
-        commits: CommitFacts {
-            mode: "waits for any 1 of follower-1, follower-2".to_owned(),
-            waits: (1..=100)
-                .map(|n| WriteWait {
-                    disk: Span::from_micros(500),
-                    followers: Span::from_micros(n * 20),
-                })
-                .collect(),
-        },
-        failovers: vec![failover()],
-        divergence: None,
+        commits: CommitReport::new("waits for any 1 of follower-1, follower-2".to_owned(), &waits),
+        failovers: vec![FailoverReport::new(&failover())],
         loss: Some(Loss {
             acknowledged: 1,
             lost: 0,
         }),
-        storage: vec![replica_seen("leader"), ReplicaSeen {
-            name: "follower-1".to_owned(),
-            ..ReplicaSeen::default()
-        }],
+        storage: [replica_seen("leader"), down].iter().map(StorageReport::new).collect(),
         warnings: vec!["3 messages were dropped at full inboxes".to_owned()],
+        ..Report::new(&history)
+    };
+    report.narrate(&history, &[], Vec::new(), &|_| false);
+    report
+}
+
+/// Returns the violation of the first check.
+fn first_violation(report: &mut Report) -> &mut Violation {
+    match &mut report.verdicts[0].result {
+        CheckResult::Violated(violation) => violation,
+        other => panic!("{other:?}"),
     }
 }
 
 #[test]
 fn the_text_tells_the_run() {
-    insta::assert_snapshot!(Report::new(facts()).to_text());
+    insta::assert_snapshot!(report().to_text());
 }
 
 #[test]
 fn the_json_has_its_published_form() {
-    let json: Value = serde_json::from_str(&Report::new(facts()).to_json()).expect("JSON");
+    let json: Value = serde_json::from_str(&report().to_json()).expect("JSON");
     let pretty = serde_json::to_string_pretty(&json).expect("JSON");
     insta::assert_snapshot!(pretty);
 }
@@ -282,7 +277,7 @@ fn the_json_keys_are_a_closed_set() {
             _ => {}
         }
     }
-    let json: Value = serde_json::from_str(&Report::new(facts()).to_json()).expect("JSON");
+    let json: Value = serde_json::from_str(&report().to_json()).expect("JSON");
     let mut keys = BTreeSet::new();
     collect(&json, "", &mut keys);
     let keys: Vec<String> = keys.into_iter().collect();
@@ -292,16 +287,15 @@ fn the_json_keys_are_a_closed_set() {
 #[test]
 fn the_text_keeps_to_its_columns_whatever_the_names() {
     let long = "an-unbroken-name-".repeat(12);
-    let mut facts = facts();
-    for text in [&mut facts.scenario, &mut facts.title, &mut facts.teaches] {
+    let mut report = report();
+    for text in [&mut report.scenario, &mut report.title, &mut report.teaches] {
         text.push_str(&long);
     }
-    facts.faults[0].what.push_str(&long);
-    facts.lag[0].node.push_str(&long);
-    facts.expectations[1].found.push_str(&long);
-    facts.warnings.push(long.clone());
-    let mut report = Report::new(facts);
-    report.verdicts[0].story.push(long.clone());
+    report.faults[0].fault.push_str(&long);
+    report.lag[0].node.push_str(&long);
+    (report.expectations).push(ExpectationReport::Aborted(long.clone()));
+    report.warnings.push(long.clone());
+    first_violation(&mut report).story.push(long.clone());
     report.latencies[0].load = Some(long);
     for line in report.to_text().lines() {
         assert!(line.chars().count() <= 100, "{line}");
@@ -312,12 +306,12 @@ fn the_text_keeps_to_its_columns_whatever_the_names() {
 #[test]
 fn the_exit_status_follows_the_expectations_and_the_excuses() {
     let status = |range: std::ops::Range<usize>, excuse| {
-        let mut facts = facts();
-        facts.expectations = facts.expectations[range].to_vec();
-        facts.excuses = vec![excuse];
-        facts.loss = None;
-        facts.failovers.clear();
-        Report::new(facts).exit_status()
+        let mut report = report();
+        report.expectations = report.expectations[range].to_vec();
+        first_violation(&mut report).excuse = excuse;
+        report.loss = None;
+        report.failovers.clear();
+        report.exit_status()
     };
     assert_eq!(status(0..1, Some(Excuse::Expected)), 0);
     assert_eq!(status(0..0, None), 1);
@@ -328,7 +322,7 @@ fn the_exit_status_follows_the_expectations_and_the_excuses() {
 
 #[test]
 fn latency_counts_from_the_intended_arrival_and_from_acknowledgements_only() {
-    let report = Report::new(facts());
+    let report = report();
     let reads: Vec<&Latency> = report.latencies.iter().filter(|l| l.f == "read").collect();
     assert_eq!(reads.len(), 1, "one workload alone was answered");
     assert_eq!(
@@ -374,7 +368,7 @@ fn latency_counts_from_the_intended_arrival_and_from_acknowledgements_only() {
 
 #[test]
 fn columns_stay_apart_however_long_the_times_are() {
-    let mut report = Report::new(facts());
+    let mut report = report();
     let first = &mut report.latencies[0];
     (first.count, first.p50_us, first.p99_us) = (12_345_678_901, 15_745_023, 123_456_789_012);
     first.max_us = u64::MAX;
@@ -390,9 +384,9 @@ fn columns_stay_apart_however_long_the_times_are() {
 
 /// Returns the sample report with a second checker that cites the same operations as the first.
 fn report_with_two_violations() -> Report {
-    let mut report = Report::new(facts());
+    let mut report = report();
     let mut second = report.verdicts[0].clone();
-    second.check = "pram".to_owned();
+    second.check = CheckId::plain("pram");
     report.verdicts.push(second);
     report
 }
@@ -409,23 +403,25 @@ fn one_anomaly_has_one_story_and_two_have_two() {
     assert_eq!(stories(report.to_short_text(1_000)), 1);
 
     // The same read reveals both violations, though the checkers cite different writes.
-    report.verdicts[0].witness[0].invoked_event += 100;
+    first_violation(&mut report).witness[0].invoked_event += 100;
     assert_eq!(stories(report.to_short_text(1_000)), 1);
 
     // A lost write counts as one anomaly, whether it is missing from a read or from the final
     // state.
     let mut report = report_with_two_violations();
-    report.verdicts[0].witness.pop();
-    report.verdicts[0].at_ms = Some(2_000.0);
+    first_violation(&mut report).witness.pop();
+    first_violation(&mut report).at = Instant::from_millis(2_000);
     assert_eq!(stories(report.to_short_text(1_000)), 1);
 
     // Two reads that miss the same write are two anomalies.
     let mut report = report_with_two_violations();
-    report.verdicts[0].witness[1].invoked_event += 100;
+    first_violation(&mut report).witness[1].invoked_event += 100;
     assert_eq!(stories(report.to_short_text(1_000)), 2);
 
     for verdict in &mut report.verdicts {
-        verdict.witness.clear();
+        if let CheckResult::Violated(violation) = &mut verdict.result {
+            violation.witness.clear();
+        }
     }
     assert_eq!(stories(report.to_short_text(1_000)), 2);
 }
@@ -438,7 +434,7 @@ fn every_width_is_respected_and_no_word_is_lost() {
             .map(str::to_owned)
             .collect()
     };
-    let report = Report::new(facts());
+    let report = report();
     let replay = "replay    seedbed explore ddia/5-3 --seed 42";
     for render in [Report::to_short_text, Report::to_detailed_text] {
         let unwrapped = words(&render(&report, usize::MAX));
@@ -455,7 +451,7 @@ fn every_width_is_respected_and_no_word_is_lost() {
 
 #[test]
 fn a_part_is_found_even_if_its_title_is_wrapped() {
-    let report = Report::new(facts());
+    let report = report();
     let title = "Latency of acknowledged operations, measured from when they were due";
     let part = report.part_text(title, 50).expect("the part");
     assert!(
@@ -469,16 +465,16 @@ fn a_part_is_found_even_if_its_title_is_wrapped() {
 
 #[test]
 fn the_short_report_says_how_much_of_a_long_list_it_omits() {
-    let mut report = Report::new(facts());
+    let mut report = report();
     report.verdicts.retain(|it| it.outcome() == Some(true));
     report.expectations.clear();
     report.loss = None;
     report.failovers.clear();
-    report.sections.push(SectionView {
+    let mut chart = SectionView {
         title: "Versions".to_owned(),
         ..SectionView::default()
-    });
-    report.sections[0].facts = vec![
+    };
+    chart.facts = vec![
         seedbed_view::view::FactView {
             label: "cart".into(),
             text: "milk".into(),
@@ -487,6 +483,7 @@ fn the_short_report_says_how_much_of_a_long_list_it_omits() {
         };
         100
     ];
+    report.protocol_sections.push(chart.into());
     let short = report.to_short_text(100);
 
     assert!(short.contains("… and 92 more lines\n"), "{short}");

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use seedbed_checkers::bounds::{Amount, ProtocolMeasure};
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::history::without_padding;
 use seedbed_checkers::measures::grouped;
@@ -14,8 +15,8 @@ use super::page::{Column, Page, Row};
 use super::roles::{NamedRole, label_in_role};
 use super::story::{Excerpt, Limits};
 use super::{
-    ChangedRun, Execution, Latency, NarratedReport, Report, StorageReport, VerdictReport, clients,
-    expectations, leaders, sections, short,
+    ChangedRun, CheckResult, Execution, Latency, Report, StorageReport, VerdictReport, Violation,
+    clients, expectations, leaders, sections, short,
 };
 pub use seedbed_checkers::measures::plural;
 
@@ -46,13 +47,13 @@ const STORY_LIMITS: Limits = Limits {
     repetitions: usize::MAX,
 };
 
-pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&ChangedRun>) -> Page {
+pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun>) -> Page {
     Page::write(columns, &report.generated_values, |out| {
         write(out, report, change);
     })
 }
 
-fn write(out: &mut Page, report: &NarratedReport, change: Option<&ChangedRun>) {
+fn write(out: &mut Page, report: &Report, change: Option<&ChangedRun>) {
     let outcome = short_label(&report.conclusion().to_string());
     out.paragraph(&outcome, &format!("{}.", short::headline(report)));
     out.line("");
@@ -67,9 +68,9 @@ fn write(out: &mut Page, report: &NarratedReport, change: Option<&ChangedRun>) {
     nemeses(out, report);
     faults(out, report);
     verdicts(out, report);
-    for verdict in report.verdicts.iter().filter(|v| !v.story.is_empty()) {
+    for (check, violation) in report.violations().filter(|(_, it)| !it.story.is_empty()) {
         out.line("");
-        story(out, verdict);
+        story(out, check, violation);
     }
     cause(out, report);
     measures(out, report);
@@ -98,7 +99,7 @@ fn head(out: &mut Page, report: &Report) {
     }
 }
 
-fn summary(out: &mut Page, report: &NarratedReport) {
+fn summary(out: &mut Page, report: &Report) {
     identity(out, report);
     field(out, "virtual time", &millis(report.virtual_ms));
     field(out, "ended", &report.ended);
@@ -106,7 +107,7 @@ fn summary(out: &mut Page, report: &NarratedReport) {
     operations(out, report);
 }
 
-fn timeline(out: &mut Page, report: &NarratedReport) {
+fn timeline(out: &mut Page, report: &Report) {
     if report.summary.is_empty() && report.story.is_empty() {
         return;
     }
@@ -117,7 +118,7 @@ fn timeline(out: &mut Page, report: &NarratedReport) {
     Excerpt::new(report, STORY_LIMITS).render(out);
 }
 
-fn cause(out: &mut Page, report: &NarratedReport) {
+fn cause(out: &mut Page, report: &Report) {
     if !report.cause.is_empty() {
         out.section("Why");
     }
@@ -130,7 +131,7 @@ fn cause(out: &mut Page, report: &NarratedReport) {
 }
 
 /// Writes the lines that identify a run.
-fn identity(out: &mut Page, report: &NarratedReport) {
+fn identity(out: &mut Page, report: &Report) {
     out.line("");
     field(out, "scenario", &report.scenario);
     field(out, "seed", &report.seed.to_string());
@@ -139,10 +140,8 @@ fn identity(out: &mut Page, report: &NarratedReport) {
 }
 
 /// Describes how an outside program ran.
-pub(super) fn tier(report: &NarratedReport) -> Option<String> {
-    let Execution {
-        tier, repeatable, ..
-    } = report.execution?;
+pub(super) fn tier(report: &Report) -> Option<String> {
+    let Execution { tier, repeatable } = report.execution?;
     let outlook = if repeatable {
         "the seed repeats this run"
     } else {
@@ -203,26 +202,28 @@ fn faults(out: &mut Page, report: &Report) {
     }
 }
 
-fn verdicts(out: &mut Page, report: &NarratedReport) {
+fn verdicts(out: &mut Page, report: &Report) {
     if report.verdicts.is_empty() {
         return;
     }
     out.section("Verdicts");
-    let names = report.verdicts.iter().map(|v| width(&v.check)).max();
-    for verdict in &report.verdicts {
-        let name = pad(&verdict.check, names.unwrap_or(0));
-        let evidence = report.evidence.get(&verdict.check);
-        out.paragraph(&format!("{name}  "), &judgement(report, verdict, evidence));
+    let labels = CheckId::labels(report.verdicts.iter().map(|verdict| verdict.check));
+    let column = labels.iter().map(|label| width(label)).max().unwrap_or(0);
+    for (label, verdict) in labels.iter().zip(&report.verdicts) {
+        out.paragraph(
+            &format!("{}  ", pad(label, column)),
+            &judgement(report, verdict),
+        );
     }
 }
 
 /// Writes the narrative of a violation.
-fn story(out: &mut Page, verdict: &VerdictReport) {
-    out.paragraph("", &format!("{}: {}.", verdict.check, verdict.summary));
-    for text in &verdict.story {
+fn story(out: &mut Page, check: CheckId, violation: &Violation) {
+    out.paragraph("", &format!("{check}: {}.", violation.summary));
+    for text in &violation.story {
         match split_time(text) {
             // A program's own lines keep their layout.
-            _ if verdict.check == PROGRAM_ERROR && text.starts_with(' ') => out.line(text),
+            _ if check == PROGRAM_ERROR && text.starts_with(' ') => out.line(text),
             // The text has a hanging indent, so that the times form a column.
             Some((time, rest)) => out.paragraph(&format!("  {time}  "), rest),
             None => out.paragraph("  ", text),
@@ -230,26 +231,26 @@ fn story(out: &mut Page, verdict: &VerdictReport) {
     }
 }
 
-fn judgement(report: &Report, verdict: &VerdictReport, evidence: Option<&String>) -> String {
-    match verdict.outcome() {
-        Some(true) => evidence.map_or("holds".to_owned(), |it| format!("holds, on {it}")),
-        None => format!(
-            "{}: {}",
-            if verdict.undecided {
-                "undecided"
-            } else {
-                "not checked"
-            },
-            verdict.reason.as_deref().unwrap_or("no reason was given")
-        ),
-        Some(false) => {
-            let times = match report.violation_count(verdict) {
+fn judgement(report: &Report, verdict: &VerdictReport) -> String {
+    match &verdict.result {
+        CheckResult::Holds { evidence: None } => "holds".to_owned(),
+        CheckResult::Holds {
+            evidence: Some(text),
+        } => format!("holds, on {text}"),
+        CheckResult::Undecided(reason) => format!("undecided: {reason}"),
+        CheckResult::Untested(reason) | CheckResult::NotChecked(reason) => {
+            format!("not checked: {reason}")
+        }
+        CheckResult::Violated(violation) => {
+            let times = match report.violation_count(verdict.check, violation) {
                 1 => "once".to_owned(),
                 2 => "twice".to_owned(),
                 n => format!("{} times", grouped(n)),
             };
-            let at = verdict.at_ms.map_or(0.0, |ms| ms);
-            format!("VIOLATED {times}, first seen at {}", clock(at).trim())
+            format!(
+                "VIOLATED {times}, first seen at {}",
+                shown_time(violation.at)
+            )
         }
     }
 }
@@ -265,7 +266,7 @@ pub(super) fn split_time(line: &str) -> Option<(&str, &str)> {
 }
 
 /// Writes the protocol's own measures. Most are omitted if they are zero.
-fn measures(out: &mut Page, report: &NarratedReport) {
+fn measures(out: &mut Page, report: &Report) {
     let shown = report.measures.iter().filter(|(name, it)| {
         it.number > 0 || ProtocolMeasure::find(name).is_some_and(|it| it.shows_zero)
     });

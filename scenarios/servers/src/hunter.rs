@@ -231,7 +231,7 @@ fn check_programs(scenario: &Scenario, servers: &[String]) -> Result<(), String>
 fn explain(scenario: &Scenario, seed: Seed) -> String {
     let mut run = seedbed_session::open("", scenario.clone(), seed, Keep::Everything);
     run.run_to_end();
-    let mut report = run.narrated_report();
+    let mut report = run.report();
     if let Some(incident) = run.incidents().first() {
         let cause = why::trace(scenario, &*run, incident).cause;
         let cause = Vec::from_iter(cause.iter().map(|line| &*line.text)).join(" ");

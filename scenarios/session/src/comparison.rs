@@ -64,16 +64,10 @@ fn guarantees(reports: &[Report; 2]) -> Vec<PairView> {
     for check in reports
         .iter()
         .flat_map(|it| &it.verdicts)
-        .map(|it| &it.check)
+        .map(|it| it.check)
     {
-        let holds = reports.each_ref().map(|report| {
-            report
-                .verdicts
-                .iter()
-                .find(|it| it.check == *check)?
-                .outcome()
-        });
-        if holds == [None, None] || rows.iter().any(|row| row.label == *check) {
+        let holds = (reports.each_ref()).map(|report| report.verdict(check)?.outcome());
+        if holds == [None, None] || rows.iter().any(|row| check == &*row.label) {
             continue;
         }
         let sides = holds.map(|holds| match holds {
@@ -81,7 +75,7 @@ fn guarantees(reports: &[Report; 2]) -> Vec<PairView> {
             Some(false) => "violated".to_owned(),
             None => "not checked".to_owned(),
         });
-        let row = pair(check.clone(), sides, trend_of(holds));
+        let row = pair(check.to_string(), sides, trend_of(holds));
         let index = match row.trend {
             Trend::Same => rows.len(),
             _ => rows.partition_point(|it| it.trend != Trend::Same),

@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use seedbed_base::inspect::{Inspect, Rest};
 use seedbed_checkers::bounds::Samples;
-use seedbed_checkers::checkers::{FinalState, News, Verdict, Witness};
+use seedbed_checkers::checkers::{CheckId, FinalState, News, Verdict, Witness};
 use seedbed_checkers::history::OperationId;
 use seedbed_checkers::measures::{Divergence, Loss, StaleReads, Typing};
 use seedbed_model::cluster::{Cluster, ClusterSpec, Details, NoteMark, RepairNote, StepLog};
 use seedbed_model::families::checks::Support;
 use seedbed_ordered::{SortedMap, SortedSet};
+use seedbed_report::BoundFinding;
 use seedbed_sim::{
     ChunkedVec, EventId, FaultId, Instant, Kind, NodeId, NodeState, Span, TraceLevel,
 };
@@ -28,7 +29,6 @@ use super::driver::Planned;
 use super::effects::{self, Input};
 use super::engine_events::EngineEvents;
 use super::faults::{FaultEntry, follow_switches};
-use super::judgement::BoundResult;
 use super::judgement::{final_findings, judge};
 use super::labels::NodeLabels;
 use super::leadership::Leadership;
@@ -85,7 +85,7 @@ pub(super) struct Core {
     /// The differences between the replicas at the end, if they can be determined.
     pub(super) divergence: Option<Arc<Divergence>>,
     /// The results of checking the scenario's bounds, once the run has finished.
-    pub(super) bounds: Arc<Vec<BoundResult>>,
+    pub(super) bounds: Arc<Vec<BoundFinding>>,
     /// Whether each fault, link and message rule had an effect, once the run has come to its end.
     pub(super) input_effects: Option<Arc<[(Input, bool)]>>,
     pub(super) samples: Samples,
@@ -508,7 +508,10 @@ impl Core {
             News::Fell(anomaly) => {
                 Arc::make_mut(&mut self.in_witness).extend(&anomaly.witness.operations);
                 let view = anomaly_view(
-                    anomaly.terms.label(anomaly.check),
+                    CheckId {
+                        name: anomaly.check,
+                        terms: anomaly.terms,
+                    },
                     anomaly.witness,
                     now,
                     self.step,
@@ -703,7 +706,7 @@ impl Core {
 
 /// Builds the view of a violated guarantee.
 pub(super) fn anomaly_view(
-    guarantee: String,
+    guarantee: CheckId,
     witness: Witness,
     at: Instant,
     step: u64,

@@ -8,14 +8,13 @@
 
 use seedbed_checkers::bounds::Subject;
 use seedbed_checkers::checkers::isolation::{self, AnomalyKind, IsolationLevel};
-use seedbed_checkers::checkers::{Judgement, Question, Verdict, guarantee};
+use seedbed_checkers::checkers::{ExpectedVerdict, Judgement, Question, Verdict, guarantee};
 use seedbed_checkers::measures::Loss;
 use seedbed_model::families::checks::{LOSS_CHECKS, Promise};
-use seedbed_model::file::model::{ExpectedVerdict, Scenario};
+use seedbed_model::file::model::Scenario;
 use seedbed_report::Excuse;
 use seedbed_report::status::{MONOTONIC_READS, READ_YOUR_WRITES, is_about_staleness};
 
-use super::judgement::answers;
 use super::promised::promises;
 
 /// Returns the excuse of each verdict. The witnesses must be as the checkers found them, so that
@@ -26,7 +25,7 @@ pub(super) fn excuses(
     verdicts: &[Verdict],
     loss: Option<Loss>,
 ) -> Vec<Option<Excuse>> {
-    let is_expected = |verdict: &Verdict| match expectation_of(scenario, verdict) {
+    let is_expected = |verdict: &Verdict| match scenario.expectation_of(verdict.id()) {
         Some(expected) => expected == ExpectedVerdict::Violated,
         None => verdict.check == "durability" && loss.is_some_and(|loss| bounds(scenario, loss)),
     };
@@ -37,7 +36,7 @@ pub(super) fn excuses(
             None
         } else if is_expected(verdict) {
             Some(Excuse::Expected)
-        } else if expectation_of(scenario, verdict).is_some() {
+        } else if scenario.expectation_of(verdict.id()).is_some() {
             None
         } else if expected.iter().any(|known| follows_from(verdict, known)) {
             Some(Excuse::SameOperations)
@@ -71,17 +70,12 @@ pub fn is_unpromised(scenario: &Scenario, check: &str) -> bool {
 /// Returns whether a verdict is a stale read that the file expects, or may allow. Such a violation
 /// accounts for no other harm.
 pub(super) fn is_tolerated_staleness(scenario: &Scenario, verdict: &Verdict) -> bool {
-    match expectation_of(scenario, verdict) {
+    match scenario.expectation_of(verdict.id()) {
         Some(expected) => {
             expected == ExpectedVerdict::Violated && is_about_staleness(verdict.check)
         }
         None => is_unpromised(scenario, verdict.check),
     }
-}
-
-fn expectation_of(scenario: &Scenario, verdict: &Verdict) -> Option<ExpectedVerdict> {
-    let mut expectations = scenario.expectations.iter();
-    Some(expectations.find(|one| answers(verdict, one))?.verdict)
 }
 
 /// Returns whether writes were lost, but no more than the file's bound for the whole run permits.

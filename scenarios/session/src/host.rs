@@ -41,7 +41,7 @@ use super::faults::FaultEntry;
 use super::judgement::{bound_results, judge};
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
 use super::plan::Plan;
-use super::reports::{End, facts};
+use super::reports::{End, common_report};
 
 pub use seedbed_model::cluster::Hosted;
 
@@ -426,11 +426,8 @@ impl Play {
             events: found.events,
             at: found.at,
         };
-        let support = judged.support.clone();
-        let mut facts = facts(plan, lifecycle, judged, &bounds, &end);
-        facts.warnings.extend(found.warnings);
-        let mut report = Report::new(facts);
-        report.mark_gaps(&support);
+        let mut report = common_report(plan, lifecycle, judged, &bounds, &end);
+        report.warnings.extend(found.warnings);
         report
     }
 }

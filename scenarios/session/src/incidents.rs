@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::checkers::story::{object, the_update};
-use seedbed_checkers::checkers::{self, CatalogEntry, Terms, dataflow};
+use seedbed_checkers::checkers::{self, CatalogEntry, dataflow};
 use seedbed_checkers::history::{Function, History, Operation, Value};
 use seedbed_checkers::measures::{self, Outage, Selection};
 use seedbed_model::file::model::Scenario;
@@ -58,19 +58,14 @@ pub(super) fn incidents_of(run: &Recording<'_>) -> Vec<Arc<IncidentView>> {
     collector.incidents.into_values().map(Arc::new).collect()
 }
 
-/// Extracts the checker's name from a guarantee's label, which may also include parameters.
-pub fn checker_name(guarantee: &str) -> &str {
-    guarantee.split(' ').next().unwrap_or(guarantee)
-}
-
 /// Returns the outages that are relevant to an availability guarantee, each with the operations that
 /// it affects. An outage of only one group is relevant if it is longer than `limit`.
 pub fn outages_for<'a>(
     history: &'a History,
-    guarantee: &str,
+    check: &str,
     limit: Span,
 ) -> Vec<(Outage, Selection<'a>)> {
-    let restriction = checkers::find(checker_name(guarantee)).and_then(CatalogEntry::restriction);
+    let restriction = checkers::find(check).and_then(CatalogEntry::restriction);
     measures::outages_by_group(history, restriction.map(|(_, access)| access), limit)
 }
 
@@ -100,7 +95,7 @@ impl Collector<'_> {
         }
         let incident = self.add(moment, &summary(self.run, &finding, moment));
         if !incident.guarantees.contains(&finding.guarantee) {
-            incident.guarantees.push(finding.guarantee.clone());
+            incident.guarantees.push(finding.guarantee);
         }
         incident.anomaly.get_or_insert(finding);
     }
@@ -157,8 +152,8 @@ impl Collector<'_> {
             let Some(limit) = expectation.terms.outage else {
                 continue;
             };
-            let label = expectation.terms.label(expectation.check);
-            for (outage, selection) in outages_for(&run.history, &label, limit) {
+            let check = expectation.id();
+            for (outage, selection) in outages_for(&run.history, check.name, limit) {
                 if outage.length() > limit
                     && let Some(moment) = outage_start(run, outage, selection)
                 {
@@ -170,8 +165,8 @@ impl Collector<'_> {
                             outage.length()
                         ),
                     );
-                    if !incident.guarantees.contains(&label) {
-                        incident.guarantees.push(label.clone());
+                    if !incident.guarantees.contains(&check) {
+                        incident.guarantees.push(check);
                     }
                 }
             }
@@ -184,7 +179,7 @@ fn summary(run: &Recording<'_>, finding: &AnomalyView, moment: Moment<'_>) -> St
     // Some checkers describe a result that comes long after the incident.
     let is_early = moment.event.at < finding.at;
     let divergent_keys = run.evidence.divergence().map_or(0, |it| it.keys);
-    match checker_name(&finding.guarantee) {
+    match finding.guarantee.name {
         "convergence" if divergent_keys > 1 => {
             format!("the replicas ended with different values of {divergent_keys} keys")
         }
@@ -226,7 +221,7 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
         let cause = run.cause(finding, |_| String::new());
         at(kind, cause.and_then(|it| it.moment))
     };
-    if let Some(event) = run.evidence.violation_event(&finding.guarantee) {
+    if let Some(event) = run.evidence.violation_event(finding.guarantee.name) {
         let kind = if finding.guarantee == checkers::invariants::NO_PANIC {
             IncidentKind::Panic
         } else {
@@ -235,7 +230,7 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
         return at(kind, Some(run.event(event)));
     }
     let has_clues = run.evidence.clues().is_some();
-    match (checker_name(&finding.guarantee), culprit) {
+    match (finding.guarantee.name, culprit) {
         (dataflow::LOST_FIELD, _) => by_family(IncidentKind::LostField),
         (dataflow::DECODING_ERROR, _) => by_family(IncidentKind::DecodingError),
         (dataflow::LOST_EFFECT, _) => by_family(IncidentKind::LostEffect),
@@ -330,7 +325,7 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
             loss(run, witness().find(|it| !shows(kept, it)).unwrap_or(last))
         }
         ("no-sibling-explosion", Some(last)) => {
-            let limit = terms(run, finding).siblings;
+            let limit = finding.guarantee.terms.siblings;
             at(
                 IncidentKind::TooManySiblings,
                 limit.and_then(|limit| sibling_excess(run, &last.key, limit)),
@@ -369,14 +364,6 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
         }
         _ => at_reply(IncidentKind::UnexpectedResult),
     }
-}
-
-fn terms(run: &Recording<'_>, finding: &AnomalyView) -> Terms {
-    run.scenario
-        .expectations
-        .iter()
-        .find(|it| it.terms.label(it.check) == finding.guarantee)
-        .map_or_else(Terms::default, |it| it.terms)
 }
 
 /// Finds the moment at which an acknowledged update was lost.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use seedbed_checkers::checkers::invariants::NO_PANIC;
-use seedbed_checkers::checkers::{Judgement, Support, Terms, Verdict, Witness};
+use seedbed_checkers::checkers::{CheckId, Judgement, Support, Terms, Verdict, Witness};
 use seedbed_model::cluster::StepLog;
 use seedbed_search::Panic;
 use seedbed_sim::{EventId, RecordKind};
@@ -56,7 +56,7 @@ impl Core {
         let story = vec![format!("At {at}, {summary}.")];
         let witness = Witness::new(&self.lifecycle.history, Vec::new(), at, summary, story);
         self.anomalies.push(Arc::new(anomaly_view(
-            check.to_owned(),
+            CheckId::plain(check),
             witness.clone(),
             at,
             self.step,

@@ -4,17 +4,17 @@ use std::any::Any;
 use std::cell::LazyCell;
 use std::sync::Arc;
 
-use seedbed_checkers::bounds::{self, Bound, BoundFact, Direction, RunSeen, Samples};
+use seedbed_checkers::bounds::{self, Bound, Direction, RunSeen, Samples};
 use seedbed_checkers::checkers::interim::Losses;
 use seedbed_checkers::checkers::{
-    self, Coverage, Disturbance, FinalState, Judgement, Level, Model, NullRead, Question, Setting,
-    Terms, Verdict, judge_final,
+    self, CheckId, Coverage, Disturbance, Expectation, ExpectedVerdict, FinalState, Judgement,
+    Level, Model, NullRead, Question, Setting, Terms, Verdict, judge_final,
 };
 use seedbed_checkers::history::{History, OperationId};
 use seedbed_checkers::measures::{self, Divergence, Loss, Typing};
 use seedbed_model::families::checks::{FinishedRun, Judged, Support};
-use seedbed_model::file::model::{Expectation, ExpectedVerdict, Scenario, Writes};
-use seedbed_report::Excuse;
+use seedbed_model::file::model::{Scenario, Writes};
+use seedbed_report::{BoundFinding, Excuse, Fit};
 use seedbed_sim::{Instant, Span, TraceLevel};
 use seedbed_view::view::{AnomalyView, ExpectationView};
 
@@ -76,7 +76,7 @@ pub(super) fn final_findings(plan: &Plan, core: &Core) -> Vec<Arc<AnomalyView>> 
         .filter_map(|verdict| {
             let witness = verdict.witness()?;
             Some(Arc::new(anomaly_view(
-                verdict.label(),
+                verdict.id(),
                 witness.clone(),
                 witness.at,
                 core.step,
@@ -90,9 +90,9 @@ fn only_at_the_end<'a>(
     verdicts: &'a [Verdict],
     online: &'a [Arc<AnomalyView>],
 ) -> impl Iterator<Item = &'a Verdict> {
-    let is_told = |check: &str| online.iter().any(|anomaly| anomaly.guarantee == check);
+    let is_told = |check: CheckId| online.iter().any(|anomaly| anomaly.guarantee == check);
     let verdicts = verdicts.iter();
-    verdicts.filter(move |it| !is_told(&it.label()))
+    verdicts.filter(move |it| !is_told(it.id()))
 }
 
 /// Returns whether the final checks of a finished run found a new anomaly.
@@ -113,8 +113,7 @@ pub(super) fn standing_anomalies(core: &Core) -> impl Iterator<Item = &Arc<Anoma
 /// parameters.
 fn judge_expected(scenario: &Scenario, question: &Question<'_>, verdicts: &mut Vec<Verdict>) {
     for asked in &scenario.expectations {
-        let is_judged = |it: &Verdict| it.check == asked.check && it.terms == asked.terms;
-        if verdicts.iter().any(is_judged) {
+        if verdicts.iter().any(|it| it.id() == asked.id()) {
             continue;
         }
         verdicts.push(match checkers::find(asked.check) {
@@ -364,36 +363,29 @@ fn withhold(scenario: &Scenario, verdicts: &mut [Verdict]) {
     }
 }
 
-/// The result of checking a bound.
-#[derive(Clone, Debug)]
-pub(super) struct BoundResult {
-    pub(super) fact: BoundFact,
-    /// Whether the measure misses the bound only by being better. That is no harm.
-    pub(super) is_better: bool,
-}
-
 /// Checks the scenario's bounds, except those on measures that its model withholds.
 pub(super) fn bound_results(
     scenario: &Scenario,
     run: &RunSeen<'_>,
     samples: &Samples,
-) -> Vec<BoundResult> {
+) -> Vec<BoundFinding> {
     let check = |bound: &Bound| {
-        let fact = match scenario.why_unmeasured(bound.measure) {
-            Some(why) => BoundFact {
-                met: None,
-                found: why.to_owned(),
-            },
-            None => bounds::judge_with(bound, run, samples),
-        };
+        if let Some(why) = scenario.why_unmeasured(bound.measure) {
+            return BoundFinding::Unmeasured(why.to_owned());
+        }
         let mut worse_side = bound.clone();
         match Direction::of(bound.measure) {
             Direction::HigherIsBetter => worse_side.at_most = None,
             _ => worse_side.at_least = None,
         }
-        let is_better = fact.met == Some(false)
-            && bounds::judge_with(&worse_side, run, samples).met == Some(true);
-        BoundResult { fact, is_better }
+        let is_better = || bounds::judge_with(&worse_side, run, samples).met == Some(true);
+        let fact = bounds::judge_with(bound, run, samples);
+        match fact.met {
+            None => BoundFinding::Unmeasured(fact.found),
+            Some(true) => BoundFinding::Measured(fact.found, Fit::Within),
+            Some(false) if is_better() => BoundFinding::Measured(fact.found, Fit::Better),
+            Some(false) => BoundFinding::Measured(fact.found, Fit::Missed),
+        }
     };
     scenario.bounds.iter().map(check).collect()
 }
@@ -452,11 +444,6 @@ fn judge_durability_by_log(history: &History, verdicts: &mut [Verdict]) {
     }
 }
 
-/// Returns whether a verdict is the one that an expectation refers to.
-pub(super) fn answers(verdict: &Verdict, expectation: &Expectation) -> bool {
-    verdict.check == expectation.check && verdict.terms == expectation.terms
-}
-
 /// Returns whether each expected verdict was reached. A check that had nothing to test did not hold,
 /// unless a script with a fault tried to test it and was refused. That is how a fixed design passes
 /// the regression test of a lost write.
@@ -475,7 +462,7 @@ fn met(
     let is_met = |expectation: &Expectation| {
         let holds = verdicts
             .iter()
-            .find(|it| answers(it, expectation))?
+            .find(|it| it.id() == expectation.id())?
             .holds()?;
         match expectation.verdict {
             ExpectedVerdict::Holds => (!holds || is_tested(expectation.check)).then_some(holds),
@@ -514,7 +501,7 @@ pub(super) fn expectation_views(plan: &Plan, core: &Core) -> Vec<ExpectationView
     let bounds = plan.scenario.bounds.iter().enumerate();
     views.extend(bounds.map(|(index, bound)| ExpectationView {
         text: bound.to_string(),
-        met: core.bounds.get(index).and_then(|result| result.fact.met),
+        met: core.bounds.get(index).and_then(BoundFinding::met),
     }));
     views
 }

@@ -80,7 +80,7 @@ use seedbed_model::families::Planted;
 use seedbed_model::file::model::Scenario;
 use seedbed_model::nemesis::Kind;
 use seedbed_model::trace::TraceEvent;
-use seedbed_report::{NarratedReport, Report};
+use seedbed_report::Report;
 use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, Span, TraceLevel};
 use seedbed_view::draw::scene::Annotations;
@@ -95,7 +95,6 @@ pub use self::diagram::focus_on;
 pub use self::doubts::{NO_SELF_STOP, accepting_measure};
 pub use self::driver::first_key;
 pub use self::excuses::is_unpromised;
-pub use self::incidents::checker_name;
 pub use self::incidents::outages_for;
 pub use self::labels::NodeLabels;
 pub use self::lifecycle::PANICKED;
@@ -369,14 +368,9 @@ pub trait Session: Send {
     /// Returns the digest of the trace so far.
     fn digest(&self) -> u64;
 
-    /// Returns the report. A fork is run to the end, so this session's position does not change.
+    /// Returns the report, with a narrative of the run. A fork is run to the end, so this session's
+    /// position does not change.
     fn report(&self) -> Report;
-
-    /// Returns the report together with a narrative of the run, as `seedbed run` prints it. Like
-    /// [`report`](Self::report), this runs a fork to the end.
-    fn narrated_report(&self) -> NarratedReport {
-        self.report().into()
-    }
 
     /// Returns the report with the checkers' raw proofs, which are neither minimised nor narrated.
     /// Use this to count verdicts over many runs.

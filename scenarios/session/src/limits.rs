@@ -1,16 +1,16 @@
 //! Stops a run that exceeds its scenario's [limits](seedbed_model::file::model::Limits), and finds
 //! what floods it. The limits count events, so a run stops at the same step on every machine.
 
-use seedbed_checkers::bounds::BoundFact;
 use seedbed_checkers::checkers::Judgement;
 use seedbed_checkers::measures::grouped;
 use seedbed_model::cluster::{Cluster, StepLog};
 use seedbed_model::families::timers::setting_of_timer;
 use seedbed_ordered::SortedMap;
+use seedbed_report::BoundFinding;
 use seedbed_sim::{Instant, Span, TraceLevel};
 
 use super::core::Core;
-use super::judgement::{BoundResult, verdicts};
+use super::judgement::verdicts;
 use super::lifecycle::{Ending, Phase};
 use super::plan::Plan;
 
@@ -133,14 +133,8 @@ impl Core {
         }
         self.final_verdicts = Some(verdicts.into());
         self.met = vec![None; plan.scenario.expectations.len()];
-        let unmeasured = |_| BoundResult {
-            fact: BoundFact {
-                met: None,
-                found: reason.to_owned(),
-            },
-            is_better: false,
-        };
-        self.bounds = Vec::from_iter(plan.scenario.bounds.iter().map(unmeasured)).into();
+        let unmeasured = BoundFinding::Unmeasured(reason.to_owned());
+        self.bounds = vec![unmeasured; plan.scenario.bounds.len()].into();
     }
 }
 

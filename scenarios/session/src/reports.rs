@@ -1,22 +1,20 @@
 //! Builds the report of a finished run.
 
-use seedbed_checkers::checkers::Verdict;
+use seedbed_checkers::checkers::invariants::NO_PANIC;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
-use seedbed_model::file::model::Expectation;
+use seedbed_checkers::checkers::{Expectation, Verdict};
 use seedbed_ordered::SortSlice;
 use seedbed_report::{
-    ApartReport, BETTER_THAN_THE_BOUND, CommitFacts, ExpectationFact, FaultFact, LagReport,
-    NemesisReport, RUNS_TO_ITS_END, Report, RunFacts,
+    ApartReport, BoundFinding, CheckFinding, ExpectationReport, FaultReport, LagReport,
+    NemesisReport, Report, StorageReport, VerdictReport,
 };
 use seedbed_sim::Instant;
 
 use super::core::Core;
-use super::judgement::{BoundResult, FinalJudgement, answers, is_faulty_script, told, verdicts};
+use super::judgement::{FinalJudgement, is_faulty_script, told, verdicts};
 use super::lifecycle::Lifecycle;
 use super::plan::Plan;
-use super::sections::{charts, recorded_warnings};
 use super::storage::replicas_seen;
-use super::view_cache::ViewCache;
 use super::warnings::of_scenario;
 use super::{effects, leadership};
 
@@ -36,30 +34,30 @@ pub(super) struct End {
     pub(super) at: Instant,
 }
 
-/// Collects the facts about a run that every host can report.
-pub(super) fn facts(
+/// Builds the part of a report that every host can supply.
+pub(super) fn common_report(
     plan: &Plan,
     lifecycle: &Lifecycle,
     judged: FinalJudgement,
-    bounds: &[BoundResult],
+    bounds: &[BoundFinding],
     end: &End,
-) -> RunFacts {
+) -> Report {
     let begun = lifecycle
         .faults
         .iter()
         .filter(|entry| entry.id.is_some() && !lifecycle.omits_details);
-    let fault = begun.map(|entry| FaultFact {
-        what: entry.what(&plan.names)
+    let mut begun = Vec::from_iter(begun);
+    begun.order_by_key(|entry| entry.from);
+    let faults = begun.into_iter().map(|entry| FaultReport {
+        fault: entry.what(&plan.names)
             + if entry.had_no_effect {
                 " (no effect)"
             } else {
                 ""
             },
-        from: entry.from,
-        to: entry.to.filter(|_| !entry.active),
+        from_ms: entry.from.as_millis_f64(),
+        to_ms: (entry.to.filter(|_| !entry.active)).map(Instant::as_millis_f64),
     });
-    let mut faults: Vec<_> = fault.collect();
-    faults.order_by_key(|fault| fault.from);
     let nemesis = |drawn: &seedbed_model::nemesis::Drawn| NemesisReport {
         name: drawn.name.clone(),
         kinds: drawn.kinds.iter().map(|kind| kind.name).collect(),
@@ -73,42 +71,39 @@ pub(super) fn facts(
             .broke_off()
             .filter(|_| !lifecycle.has_program_error() && !lifecycle.is_over_limit()),
     );
-    RunFacts {
+    let history = &lifecycle.history;
+    Report {
         scenario: plan.name.clone(),
         title: plan.scenario.title.clone(),
         chapter: plan.scenario.chapter.clone(),
         teaches: plan.scenario.teaches.clone(),
         seed: plan.seed.0,
-        digest: end.digest,
+        digest: format!("{:016x}", end.digest),
         events: end.events,
-        ended_at: end.at,
+        virtual_ms: end.at.as_millis_f64(),
         ended: match lifecycle.ending() {
             Some(ending) => ending.to_string(),
             None => "it is not over".to_owned(),
         },
-        history: lifecycle.history.clone(),
-        expectations: expectation_facts(plan, lifecycle, &judged, bounds),
-        verdicts: judged.verdicts,
-        excuses: judged.excuses,
+        expectations: expectations(plan, lifecycle, &judged, bounds),
+        verdicts: VerdictReport::all(history, judged.verdicts, &judged.excuses, &judged.support),
         is_faulty_script: is_faulty_script(&plan.scenario),
+        has_keys: plan.descriptor.replicates_keys,
         nemeses: plan.nemeses.iter().map(nemesis).collect(),
-        faults,
-        lag: Vec::new(),
-        commits: CommitFacts::default(),
-        failovers: Vec::new(),
+        faults: faults.collect(),
         loss: judged.loss,
-        divergence: judged.divergence,
-        storage: Vec::new(),
+        divergence: judged.divergence.filter(|it| it.keys > 0),
         warnings,
+        ..Report::new(history)
     }
 }
 
-/// Builds the report of a run hosted in the world.
+/// Builds the report of a run hosted in the world, without its narrative.
 pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
     let judged = FinalJudgement {
         met: core.met.clone(),
         excuses: core.excuses.clone(),
-        support: Vec::new(),
+        support: core.support.clone(),
         clues: None,
         verdicts: match telling {
             ProofDetail::Explained => told(plan, core),
@@ -143,14 +138,14 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
     if core.lifecycle.omits_storage {
         storage.clear();
     }
-    let facts = RunFacts {
+    let mut report = Report {
         lag,
-        storage,
-        ..facts(plan, &core.lifecycle, judged, &core.bounds, &end)
+        storage: storage.iter().map(StorageReport::new).collect(),
+        never_begun: core.lifecycle.driver.never_begun_count(&plan.scenario),
+        apart: core.apart.measured(end.at).map(ApartReport::new),
+        ..common_report(plan, &core.lifecycle, judged, &core.bounds, &end)
     };
-    let mut report = leadership::report(plan, core, facts);
-    report.never_begun = core.lifecycle.driver.never_begun_count(&plan.scenario);
-    report.mark_gaps(&core.support);
+    leadership::add_to_report(plan, core, &mut report);
     report.warnings.extend_from_slice(&core.changes.warnings);
     if let Some(inputs) = core
         .input_effects
@@ -159,44 +154,24 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
     {
         report.warnings.extend(effects::warnings(plan, inputs));
     }
-    report.apart = core
-        .apart
-        .measured(core.cluster.now())
-        .map(ApartReport::new);
-    match telling {
-        ProofDetail::Explained => {
-            report.warnings.extend(recorded_warnings(plan, core));
-            report.with_sections(&charts(plan, core, &mut ViewCache::default()))
-        }
-        ProofDetail::AsFound => report,
-    }
+    report
 }
 
 /// Returns the scenario's expectations with their results. Every scenario is also expected to run
 /// to completion.
-fn expectation_facts(
+fn expectations(
     plan: &Plan,
     lifecycle: &Lifecycle,
     judged: &FinalJudgement,
-    bounds: &[BoundResult],
-) -> Vec<ExpectationFact> {
-    let expectations = plan.scenario.expectations.iter().zip(&judged.met);
-    let mut facts: Vec<_> = expectations
-        .map(|(one, met)| expectation_fact(one, *met, &judged.verdicts))
-        .collect();
+    bounds: &[BoundFinding],
+) -> Vec<ExpectationReport> {
+    let checks = plan.scenario.expectations.iter().zip(&judged.met);
+    let checks = checks.map(|(expected, met)| {
+        ExpectationReport::Check(*expected, check_finding(expected, *met, &judged.verdicts))
+    });
     let bounds = plan.scenario.bounds.iter().zip(bounds);
-    facts.extend(
-        bounds.map(|(bound, BoundResult { fact, is_better })| ExpectationFact {
-            text: bound.to_string(),
-            met: fact.met,
-            found: match fact.met {
-                Some(_) if *is_better => BETTER_THAN_THE_BOUND.to_owned(),
-                Some(_) => String::new(),
-                None => fact.found.clone(),
-            },
-            measured: fact.met.map(|_| fact.found.clone()),
-        }),
-    );
+    let bounds =
+        bounds.map(|(bound, found)| ExpectationReport::Bound(bound.clone(), found.clone()));
     let expects = |check| {
         plan.scenario
             .expectations
@@ -204,37 +179,20 @@ fn expectation_facts(
             .any(|it| it.check == check)
     };
     let is_covered = lifecycle.has_program_error() && expects(PROGRAM_ERROR)
-        || lifecycle.has_panicked() && expects(seedbed_checkers::checkers::invariants::NO_PANIC);
-    if let Some(found) = lifecycle.broke_off().filter(|_| !is_covered) {
-        facts.push(ExpectationFact {
-            text: RUNS_TO_ITS_END.to_owned(),
-            met: Some(false),
-            found,
-            measured: None,
-        });
-    }
-    facts
+        || lifecycle.has_panicked() && expects(NO_PANIC);
+    let abort = lifecycle.broke_off().filter(|_| !is_covered);
+    (checks
+        .chain(bounds)
+        .chain(abort.map(ExpectationReport::Aborted)))
+    .collect()
 }
 
-fn expectation_fact(
-    expectation: &Expectation,
-    met: Option<bool>,
-    verdicts: &[Verdict],
-) -> ExpectationFact {
-    let verdict = verdicts
-        .iter()
-        .find(|verdict| answers(verdict, expectation));
-    let found = match verdict.map(Verdict::holds) {
-        _ if met == Some(true) => "",
-        Some(Some(true)) if met.is_none() => "it was not tested",
-        Some(Some(true)) => "it holds",
-        Some(Some(false)) => "it is violated",
-        Some(None) | None => "it can't be checked",
-    };
-    ExpectationFact {
-        text: expectation.to_string(),
-        met,
-        found: found.to_owned(),
-        measured: None,
+fn check_finding(expected: &Expectation, met: Option<bool>, verdicts: &[Verdict]) -> CheckFinding {
+    let verdict = verdicts.iter().find(|it| it.id() == expected.id());
+    match verdict.and_then(Verdict::holds) {
+        Some(true) if met.is_none() => CheckFinding::Untested,
+        Some(true) => CheckFinding::Holds,
+        Some(false) => CheckFinding::Violated,
+        None => CheckFinding::NoVerdict,
     }
 }

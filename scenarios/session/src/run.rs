@@ -14,7 +14,7 @@ use seedbed_model::file::model::Step;
 use seedbed_model::nemesis::{self, Kind};
 use seedbed_model::trace::TraceEvent;
 use seedbed_ordered::SortedMap;
-use seedbed_report::{NarratedReport, Report};
+use seedbed_report::Report;
 use seedbed_search::panics;
 use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Span, TraceLevel};
@@ -524,11 +524,6 @@ impl Session for Run {
     }
 
     fn report(&self) -> Report {
-        let end = self.recorded_to_end();
-        report(&end.plan, &end.core, ProofDetail::Explained)
-    }
-
-    fn narrated_report(&self) -> NarratedReport {
         let end = self.recorded_to_end();
         narrated_report(&end.plan, &end.core)
     }

@@ -6,18 +6,19 @@ use seedbed_checkers::bounds::{
     TreeSeen,
 };
 use seedbed_checkers::measures::Selection;
+use seedbed_report::BoundFinding;
 use seedbed_sim::{Disk, DiskCounters, Instant};
 use seedbed_storage::Structure;
 use seedbed_storage::lsm::LsmShape;
 
 use super::core::Core;
-use super::judgement::{BoundResult, bound_results};
+use super::judgement::bound_results;
 use super::leadership::failovers;
 use super::plan::Plan;
 use super::views::followers;
 
 /// Evaluates each of the scenario's bounds for a finished run.
-pub(super) fn judge_bounds(plan: &Plan, core: &Core) -> Vec<BoundResult> {
+pub(super) fn judge_bounds(plan: &Plan, core: &Core) -> Vec<BoundFinding> {
     if plan.scenario.bounds.is_empty() {
         return Vec::new();
     }

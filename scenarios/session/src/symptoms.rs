@@ -32,7 +32,7 @@ pub(super) fn symptoms(plan: &Plan, core: &Core, run: &dyn Session) -> Vec<Arc<I
     let wrong = measures::wrong_queries(history);
     all.extend(wrong.iter().filter_map(|it| wrong_result(history, it)));
     let bounds = plan.scenario.bounds.iter().zip(&*core.bounds);
-    let missed = bounds.filter(|it| it.1.fact.met == Some(false));
+    let missed = bounds.filter(|it| it.1.met() == Some(false));
     all.extend(missed.filter_map(|it| missed_bound(run, it.0)));
     all.order_by_key(|it| it.event);
     all.into_iter().map(Arc::new).collect()

@@ -34,5 +34,5 @@ pub(crate) fn changed(name: &str, old: &str, new: &str) -> String {
 pub(crate) fn holds(report: &Report, check: &str) -> Option<bool> {
     let mut verdicts = report.verdicts.iter();
     let verdict = verdicts.find(|verdict| verdict.check == check);
-    verdict.expect("a verdict of each check").holds
+    verdict.expect("a verdict of each check").ruling()
 }

@@ -115,6 +115,7 @@ fn a_replica_that_never_comes_back_is_the_end_of_liveness() {
     let mut verdicts = report.verdicts.iter();
     let liveness = verdicts
         .find(|verdict| verdict.check == "liveness")
+        .and_then(|verdict| verdict.violation())
         .unwrap();
     assert!(
         liveness.summary.contains("follower-1 is not up"),

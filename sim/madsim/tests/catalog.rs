@@ -38,11 +38,11 @@ fn expected(report: &Report) -> Vec<(String, Option<bool>)> {
     let bounds: Vec<String> = scenario.bounds.iter().map(ToString::to_string).collect();
     let expectations = report.expectations.iter();
     expectations
-        .filter(|one| !one.expect.starts_with("liveness") && !bounds.contains(&one.expect))
+        .filter(|one| !one.to_string().starts_with("liveness") && !bounds.contains(&one.to_string()))
         // This host does not collect the facts that these checks need.
-        .filter(|one| !one.expect.starts_with("derived-data"))
-        .filter(|one| !one.expect.starts_with("no-lost-record"))
-        .map(|one| (one.expect.clone(), one.met))
+        .filter(|one| !one.to_string().starts_with("derived-data"))
+        .filter(|one| !one.to_string().starts_with("no-lost-record"))
+        .map(|one| (one.to_string(), one.met()))
         .collect()
 }
 
@@ -54,7 +54,7 @@ fn the_least_that_a_family_can_be_runs_here_too() {
     let report = run("echo", scenario, Seed(1)).unwrap_or_else(|why| panic!("{why}"));
     assert!(!report.expectations.is_empty());
     for one in &report.expectations {
-        assert_eq!(one.met, Some(true), "{}", one.expect);
+        assert_eq!(one.met(), Some(true), "{one}");
     }
 }
 

@@ -103,7 +103,7 @@ impl Branch {
             .iter()
             .find(|it| it.check == check)
             .unwrap()
-            .holds
+            .ruling()
             .unwrap()
     }
 

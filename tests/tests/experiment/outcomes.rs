@@ -1,10 +1,10 @@
 //! Saving, comparing and hosting branches.
 
+use seedbed_checkers::checkers::ExpectedVerdict;
 use seedbed_explain::experiment::SavedAs;
 use seedbed_explain::experiment::{Change, Variant, compare};
 use seedbed_explain::search::shrink::{Lab, OneByOne, shrink};
 use seedbed_explain::search::why;
-use seedbed_model::file::model::ExpectedVerdict;
 use seedbed_session::host::{Host, Hosted, Staged, stage};
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::{Instant, Seed};

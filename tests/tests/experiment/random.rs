@@ -94,7 +94,7 @@ fn check_case(case: u64) -> bool {
     assert_eq!(saved.run.digest(), run.digest(), "{context}");
     let expectations = saved.run.outcome().expectations;
     assert!(
-        expectations.iter().all(|it| it.met == Some(true)),
+        expectations.iter().all(|it| it.met() == Some(true)),
         "{context}: {expectations:?}"
     );
     true

@@ -135,8 +135,13 @@ fn examine(run: &Run) -> Result<Counts, String> {
     let harm = oracle::harm(run, &scenario, &mut *session);
     let report = session.outcome();
     let is_loss = |check: &str| LOSS_CHECKS.contains(&check);
-    let verdicts = || report.verdicts.iter().filter(|it| is_loss(&it.check));
-    let reports_loss = verdicts().any(|it| it.holds == Some(false));
+    let verdicts = || {
+        report
+            .verdicts
+            .iter()
+            .filter(|it| it.check.plain_name().is_some_and(is_loss))
+    };
+    let reports_loss = verdicts().any(|it| it.is_violated());
     let counted = report.loss.map(|it| it.lost);
     let agrees = match harm {
         // Nothing can be lost, so neither a pass nor a violation would be right.
@@ -144,7 +149,7 @@ fn examine(run: &Run) -> Result<Counts, String> {
             counted.unwrap_or(0) == 0 && verdicts().all(|it| it.outcome().is_none())
         }
         Harm::None => {
-            !reports_loss && counted.unwrap_or(0) == 0 && verdicts().any(|it| it.holds.is_some())
+            !reports_loss && counted.unwrap_or(0) == 0 && verdicts().any(|it| it.ruling().is_some())
         }
         Harm::Lost(count) => {
             let is_counted = CELLS[run.cell].work != Work::Messages;
@@ -155,7 +160,7 @@ fn examine(run: &Run) -> Result<Counts, String> {
         Harm::Unreadable => verdicts().any(|it| it.outcome() != Some(true)),
     };
     if !agrees {
-        let outcomes: Vec<_> = verdicts().map(|it| (&it.check, it.holds)).collect();
+        let outcomes: Vec<_> = verdicts().map(|it| (&it.check, it.ruling())).collect();
         return Err(format!(
             "the oracle finds {harm:?}, and the report {outcomes:?} and {counted:?}"
         ));

@@ -105,9 +105,9 @@ impl Run {
     /// Returns the expectations that were not met, and `one owner` if that invariant was violated.
     fn violations(&self) -> Vec<String> {
         let expectations = self.session.outcome().expectations.into_iter();
-        let unmet = expectations.filter(|it| it.met != Some(true));
+        let unmet = expectations.filter(|it| it.met() != Some(true));
         let owners = self.had_two_owners.then(|| "one owner".to_owned());
-        unmet.map(|it| it.expect).chain(owners).collect()
+        unmet.map(|it| it.to_string()).chain(owners).collect()
     }
 
     fn measure(&self, name: &str) -> u64 {

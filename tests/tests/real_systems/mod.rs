@@ -94,7 +94,7 @@ impl Results {
                 report
                     .verdicts
                     .iter()
-                    .any(|it| it.check == *check && it.holds == Some(false))
+                    .any(|it| it.check == *check && it.is_violated())
             });
         }
         results

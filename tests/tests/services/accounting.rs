@@ -37,9 +37,9 @@ pub(super) fn report(text: &str) -> Report {
 #[track_caller]
 pub(super) fn assert_violated(text: &str, expected: &[&str]) {
     let verdicts = report(text).verdicts;
-    let violated = verdicts.iter().filter(|it| it.holds == Some(false));
+    let violated = verdicts.iter().filter(|it| it.is_violated());
     assert_eq!(
-        Vec::from_iter(violated.map(|it| &*it.check)),
+        Vec::from_iter(violated.map(|it| it.check)),
         expected,
         "{text}"
     );
@@ -51,7 +51,7 @@ pub(super) fn holds(text: &str, check: &str) -> Option<bool> {
         .iter()
         .find(|it| it.check == check)
         .expect(check)
-        .holds
+        .ruling()
 }
 
 #[track_caller]
@@ -299,15 +299,15 @@ fn an_outage_is_explained_by_its_rollout_or_overload() {
 
 /// Returns the evidence for a check that holds, or the reason why it was not checked.
 pub(super) fn support(text: &str, check: &str) -> Result<String, String> {
-    let report = run(text, 1).narrated_report();
+    let report = run(text, 1).report();
     let verdict = report
         .verdicts
         .iter()
         .find(|it| it.check == check)
         .expect(check);
-    assert_ne!(verdict.holds, Some(false), "{verdict:?}");
+    assert_ne!(verdict.ruling(), Some(false), "{verdict:?}");
     let json: serde_json::Value = serde_json::from_str(&report.to_json()).unwrap();
-    verdict.reason.clone().map_or_else(
+    verdict.reason().map(str::to_owned).map_or_else(
         || Ok(json["evidence"][check].as_str().unwrap().to_owned()),
         Err,
     )

@@ -151,11 +151,11 @@ impl Design {
         let mut broken = Vec::new();
         for check in [LOST, REPEATED, STUCK] {
             let verdict = report.verdicts.iter().find(|it| it.check == check).unwrap();
-            let is_violated = verdict.holds == Some(false);
+            let is_violated = verdict.is_violated();
             totals
                 .violated
                 .extend(is_violated.then(|| check.to_owned()));
-            if verdict.holds != Some(true) && !(is_violated && self.permits == Some(check)) {
+            if verdict.ruling() != Some(true) && !(is_violated && self.permits == Some(check)) {
                 broken.push(format!("{verdict:#?}"));
             }
         }

@@ -39,7 +39,7 @@ fn assert_explained(text: &str, title: &str, phrases: &[&str], cure: &str, steps
     );
     let open = |scenario, seed, keep| session::open("test.toml", scenario, seed, keep);
     let lab = Lab::new(&open, &OneByOne).watched_by(&Limit(60));
-    let check = Some(&*incident.guarantees[0]);
+    let check = Some(incident.guarantees[0].name);
     let small = shrink("test.toml", &parse(text), Seed(1), check, &lab).unwrap();
     let text = small.to_toml();
     assert!(parse(&text).steps.len() <= steps_max, "{text}");

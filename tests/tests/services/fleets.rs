@@ -5,9 +5,9 @@ use super::{run, under_load};
 /// Returns the number of failed requests to `api.get`, and the story.
 fn failures(seconds: u32, api: &str, faults: &str) -> (u64, String) {
     let rest = format!("fault = [{faults}]\n[cluster.services.api]\n{api}");
-    let report = run(&under_load("api.get", seconds, &rest), 1).narrated_report();
+    let report = run(&under_load("api.get", seconds, &rest), 1).report();
     let story = Vec::from_iter(report.story.iter().map(|it| &*it.text)).join("\n");
-    (report.report.operations.fail, story)
+    (report.operations.fail, story)
 }
 
 const NEVER_READY: &str = "instances = 3\nhandlers.get = ['if v2: fail']\n\

@@ -48,11 +48,11 @@ fn assert_recovery(
     let session = run(&with(&storm(scale, rate, 10, duration), setting).text, 1);
     let verdicts = session.outcome().verdicts;
     let verdict = verdicts.iter().find(|it| it.check == "recovery").unwrap();
-    let seconds =
-        (verdict.holds == Some(true)).then(|| measure(&*session, "recovery-time") / 1_000_000_000);
+    let seconds = (verdict.ruling() == Some(true))
+        .then(|| measure(&*session, "recovery-time") / 1_000_000_000);
     let figures = format!("{rate}/s {setting}: recovered after {seconds:?} s");
     println!("{figures}");
-    assert_eq!(verdict.holds, Some(expected.is_some()), "{figures}");
+    assert_eq!(verdict.ruling(), Some(expected.is_some()), "{figures}");
     assert!(
         expected
             .zip(seconds)
@@ -66,7 +66,7 @@ fn a_system_that_never_recovers_meets_no_bound_on_recovery() {
     let bound = "\n[[expect]]\nmeasure = 'recovery-time'\nat_most = '1h'\n";
     let report = run(&(storm(scale(), 280, 2, 9) + bound), 1).outcome();
     let result = report.expectations.last().unwrap();
-    assert_eq!(result.met, Some(false));
+    assert_eq!(result.met(), Some(false));
     assert!(
         format!("{result:?}").contains("did not recover"),
         "{result:?}"
@@ -87,7 +87,7 @@ fn at_280_requests_a_second_retries_double_the_load_and_nothing_succeeds() {
     assert!((270..=290).contains(&(measure(&*session, "retries") * u64::from(scale()) / 40)));
     let verdicts = session.outcome().verdicts;
     assert_eq!(
-        (&*verdicts[0].check, verdicts[0].holds),
+        (verdicts[0].check.name, verdicts[0].ruling()),
         ("recovery", Some(false))
     );
 }

@@ -21,7 +21,7 @@ fn each_outage_occurs_and_its_first_remedy_prevents_it() {
             let check = scenario.expectations[0].check;
             let verdict = report.verdicts.iter().find(|it| it.check == check);
             assert!(
-                verdict.is_none_or(|it| it.holds == Some(true)),
+                verdict.is_none_or(|it| it.ruling() == Some(true)),
                 "{}",
                 report.to_text()
             );

@@ -63,7 +63,7 @@ fn a_count_in_the_story_covers_one_node_and_one_reason() {
     let rest = "cluster.stores.db.read_only_at = '1s'\n\
         cluster.services.api = { workers = 1, queue = 0, handlers.put = ['compute 150ms', 'write db'] }";
     let session = run(&under_load("api.put", 5, rest), 1);
-    let story = session.narrated_report().story;
+    let story = session.report().story;
     let lines = Vec::from_iter(story.iter().map(|it| &*it.text));
     assert_eq!(
         lines,

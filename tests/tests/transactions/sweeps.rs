@@ -43,10 +43,10 @@ fn run(design: &Design, seed: u64, bug: Planted) -> Run {
     for check in CHECKS.into_iter().chain([design.guarantee]) {
         let verdict = report.verdicts.iter().find(|it| it.check == check);
         let verdict = verdict.unwrap_or_else(|| panic!("{} does not check {check}", design.name));
-        let is_violated = verdict.holds == Some(false);
+        let is_violated = verdict.is_violated();
         if is_violated && design.permits.contains(&check) {
             run.anomalies.insert(check.to_owned());
-        } else if verdict.holds != Some(true) {
+        } else if verdict.ruling() != Some(true) {
             run.is_violated |= is_violated;
             run.broken.push(format!("{verdict:#?}"));
         }

@@ -19,7 +19,7 @@ fn assert_no_panic(report: &Report) {
     let mut violated = report
         .verdicts
         .iter()
-        .filter(|verdict| verdict.holds == Some(false));
+        .filter(|verdict| verdict.is_violated());
     assert!(
         violated.all(|verdict| verdict.check != "no-panic"),
         "seed {}: {}",
@@ -34,7 +34,7 @@ fn run(scenario: &Scenario, seed: u64, explains: bool) -> Report {
     let mut session = open(Keep::Digest);
     session.record_sections();
     session.run_to_end();
-    let mut report = session.narrated_report();
+    let mut report = session.report();
     assert_no_panic(&report);
     if explains {
         why::explain(&mut report, scenario, &|| open(Keep::Everything), "lab");
@@ -42,7 +42,7 @@ fn run(scenario: &Scenario, seed: u64, explains: bool) -> Report {
     for text in [report.to_short_text(100), report.to_detailed_text(100)] {
         assert!(text.starts_with(&report.conclusion().to_string()), "{text}");
     }
-    report.report
+    report
 }
 
 fn hunt(scenario: &Scenario, seeds: impl IntoIterator<Item = u64>) {
@@ -142,7 +142,7 @@ fn a_flood_is_stopped_as_undecided_and_named() {
             report
                 .verdicts
                 .iter()
-                .all(|verdict| verdict.holds.is_none())
+                .all(|verdict| verdict.ruling().is_none())
         );
         assert!(report.events < 100_000, "{}", report.events);
         let headline = report.headline();

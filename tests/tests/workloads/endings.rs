@@ -3,7 +3,7 @@
 use seedbed_explain::search::hunt::Hunt;
 use seedbed_model::file;
 use seedbed_programs::{Output, Record, Records};
-use seedbed_report::{Conclusion, NarratedReport};
+use seedbed_report::{Conclusion, Report};
 use seedbed_sim::Span;
 use serde_json::{Value as Json, json};
 
@@ -11,7 +11,7 @@ use super::fake::{Design, Fake, write};
 use super::{WORKLOADS, damaged, failures, protocols, recorded, run, scenario, text};
 
 /// Runs a correct program that refuses the requests for which `refuses` is true.
-fn refusing(workload: &str, refuses: fn(&Json, Span) -> bool) -> NarratedReport {
+fn refusing(workload: &str, refuses: fn(&Json, Span) -> bool) -> Report {
     let fake = Fake {
         refuses,
         ..Fake::new(Design::Central)

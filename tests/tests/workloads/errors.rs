@@ -103,17 +103,18 @@ fn each_mistake_ends_the_run_with_advice() {
         let report = damaged("broadcast", *damage);
         let verdict = &report.verdicts[0];
         assert_eq!(
-            (&*verdict.check, verdict.holds),
+            (verdict.check.name, verdict.ruling()),
             ("no-program-error", Some(false)),
             "{summary}"
         );
-        let story = verdict.story.join("\n");
-        assert!(verdict.summary.contains(summary), "{}", verdict.summary);
+        let violation = verdict.violation().unwrap();
+        let story = violation.story.join("\n");
+        assert!(violation.summary.contains(summary), "{}", violation.summary);
         assert!(
             story.contains(advice) && !story.contains('\u{1b}'),
             "{story}"
         );
-        assert!(report.verdicts[1..].iter().all(|it| it.holds.is_none()));
+        assert!(report.verdicts[1..].iter().all(|it| it.ruling().is_none()));
     }
 }
 
@@ -157,7 +158,7 @@ fn a_call_that_the_seed_does_not_control_makes_a_run_undecided() {
         }),
         ..write(it)
     });
-    assert!(report.verdicts.iter().all(|it| it.holds.is_none()));
+    assert!(report.verdicts.iter().all(|it| it.ruling().is_none()));
     let text = report.to_short_text(200);
     assert!(
         text.contains("alarm") && text.contains("exact; not repeatable"),

@@ -13,7 +13,7 @@ use seedbed_explain::experiment::{Change, Variant};
 use seedbed_explain::search::shrink::{self, Lab, OneByOne};
 use seedbed_model::file::{self, Protocols, Scenario};
 use seedbed_programs::{Record, Records};
-use seedbed_report::NarratedReport;
+use seedbed_report::Report;
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::{Instant, Seed};
 use seedbed_test_size as size;
@@ -69,21 +69,27 @@ fn scenario(fake: &Fake, text: &str) -> Scenario {
     file::parse_among(protocols, "test.toml", text).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
-fn run(scenario: &Scenario, seed: u64) -> NarratedReport {
-    session::open("test.toml", scenario.clone(), Seed(seed), Keep::Digest).narrated_report()
+fn run(scenario: &Scenario, seed: u64) -> Report {
+    session::open("test.toml", scenario.clone(), Seed(seed), Keep::Digest).report()
 }
 
 /// Returns the checks that do not hold, each with its summary or reason.
-fn failures(report: &NarratedReport) -> Vec<String> {
-    let failed = report.verdicts.iter().filter(|it| it.holds != Some(true));
-    let why = |it: &seedbed_report::VerdictReport| it.reason.clone().unwrap_or(it.summary.clone());
+fn failures(report: &Report) -> Vec<String> {
+    let failed = report
+        .verdicts
+        .iter()
+        .filter(|it| it.ruling() != Some(true));
+    let why = |it: &seedbed_report::VerdictReport| match it.violation() {
+        Some(violation) => violation.summary.clone(),
+        None => it.reason().unwrap_or_default().to_owned(),
+    };
     failed
         .map(|it| format!("{}: {}", it.check, why(it)))
         .collect()
 }
 
 /// Runs a correct program whose messages are changed by `damage`.
-fn damaged(workload: &str, damage: fn(Json) -> seedbed_programs::Output) -> NarratedReport {
+fn damaged(workload: &str, damage: fn(Json) -> seedbed_programs::Output) -> Report {
     let fake = Fake {
         damage,
         ..Fake::new(Design::Central)
@@ -127,12 +133,12 @@ fn nodes_that_share_nothing_fail_and_the_run_shrinks_to_a_few_requests() {
             "{}",
             shrunk.to_toml()
         );
-        assert!(shrunk.verdict.story.len() >= 2, "{}", shrunk.to_text());
+        assert!(shrunk.violation.story.len() >= 2, "{}", shrunk.to_text());
         // The small scenario still tells a wrong program from a correct one.
         for (design, holds) in [(Design::Local, false), (Design::Central, true)] {
             let report = run(&self::scenario(&Fake::new(design), &shrunk.to_toml()), 1);
             let verdict = report.verdicts.iter().find(|it| it.check == check).unwrap();
-            assert_eq!(verdict.holds, Some(holds), "{}", shrunk.to_toml());
+            assert_eq!(verdict.ruling(), Some(holds), "{}", shrunk.to_toml());
         }
     }
 }
@@ -145,7 +151,7 @@ fn only_the_linearizable_service_makes_a_linearizable_store() {
             &scenario(&Fake::new(Design::Proxy(service)), &text("lin-kv", &more)),
             1,
         );
-        let verdicts = Vec::from_iter(report.verdicts.iter().map(|it| it.holds));
+        let verdicts = Vec::from_iter(report.verdicts.iter().map(|it| it.ruling()));
         assert_eq!(verdicts[..3], [true, holds, true].map(Some), "{service}");
         assert!(report.to_json().contains(r#""msgs-per-op":2.0"#));
     }
@@ -284,7 +290,7 @@ fn recorded(text: &str) -> (String, String) {
     )))));
     let record = records.for_seed(1);
     let scenario = file::parse_among(Protocols::BUILT_IN.with_records(records), "", text).unwrap();
-    let digest = run(&scenario, 1).report.digest;
+    let digest = run(&scenario, 1).digest;
     (record.save(), digest)
 }
 
@@ -301,7 +307,7 @@ fn a_saved_record_repeats_its_run_and_no_other() {
         "{}",
         other.ended
     );
-    assert!(other.verdicts.iter().all(|it| it.holds.is_none()));
+    assert!(other.verdicts.iter().all(|it| it.ruling().is_none()));
 }
 
 #[test]
@@ -319,7 +325,7 @@ fn branches_keep_the_program_and_its_processes_end_with_the_last_run() {
         ]);
         let branch = variant.apply(&change, &*run).unwrap().variant;
         assert_eq!(
-            failures(&branch.open(Seed(1), Keep::Digest).narrated_report()),
+            failures(&branch.open(Seed(1), Keep::Digest).report()),
             [""; 0]
         );
     }

@@ -1,14 +1,14 @@
 //! The faults that the workloads provoke and report, and correct behaviour next to each.
 
 use seedbed_programs::{Output, Problem};
-use seedbed_report::NarratedReport;
+use seedbed_report::Report;
 use seedbed_test_size as size;
 use serde_json::{Value as Json, json};
 
 use super::fake::{Design, Fake, write};
 use super::{NEMESIS, WORKLOADS, failures, recorded, run, scenario, text};
 
-fn damaged(text: &str, damage: fn(Json) -> Output) -> NarratedReport {
+fn damaged(text: &str, damage: fn(Json) -> Output) -> Report {
     let fake = Fake {
         damage,
         ..Fake::new(Design::Central)
@@ -27,10 +27,12 @@ fn edit(mut message: Json, kind: &str, fields: &Json) -> Output {
 }
 
 #[track_caller]
-fn assert_fails(report: &NarratedReport, check: &str, words: &str) {
+fn assert_fails(report: &Report, check: &str, words: &str) {
     let verdict = report.verdicts.iter().find(|it| it.check == check).unwrap();
     assert!(
-        verdict.holds == Some(false) && verdict.summary.contains(words),
+        verdict
+            .violation()
+            .is_some_and(|it| it.summary.contains(words)),
         "{:?}",
         failures(report)
     );
@@ -69,7 +71,7 @@ fn true_errors_hold_when_many_slow_requests_overlap_on_one_key() {
     for seed in 1..=seeds {
         let report = run(&scenario, seed);
         let verdict = report.verdicts.iter().find(|it| it.check == "true-errors");
-        assert_eq!(verdict.unwrap().holds, Some(true), "seed {seed}");
+        assert_eq!(verdict.unwrap().ruling(), Some(true), "seed {seed}");
         refused += report.operations.fail;
     }
     assert!(refused > seeds, "{refused}");
@@ -177,6 +179,7 @@ fn a_story_names_the_node_that_answered_and_not_the_one_that_forwarded() {
         .verdicts
         .iter()
         .find(|it| it.check == "echo")
+        .and_then(|it| it.violation())
         .unwrap();
     assert!(
         verdict.story[0].contains("n0 returns"),
@@ -195,7 +198,7 @@ fn a_run_whose_clients_mostly_wait_in_vain_is_undecided() {
         }
     });
     let progress = report.verdicts.iter().find(|it| it.check == "progress");
-    assert_eq!(progress.unwrap().holds, None);
+    assert_eq!(progress.unwrap().ruling(), None);
 }
 
 #[test]
@@ -216,7 +219,7 @@ fn a_store_that_keeps_nothing_fails_even_at_the_weakest_level() {
 #[test]
 fn a_node_that_spins_is_neither_passed_nor_blamed() {
     let report = damaged(&text("echo", ""), |_| Problem::EndlessLoop.into());
-    assert!(report.verdicts.iter().all(|it| it.holds.is_none()));
+    assert!(report.verdicts.iter().all(|it| it.ruling().is_none()));
     assert!(report.ended.contains("--tier recorded"), "{}", report.ended);
 }
 

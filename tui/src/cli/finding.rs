@@ -181,7 +181,7 @@ pub(super) fn example(
     let open = |keep| session::open("", scenario.clone(), Seed(seed), keep);
     let mut run = open(Keep::Digest);
     run.record_sections();
-    let mut report = run.narrated_report();
+    let mut report = run.report();
     if is_repeatable {
         let open = || open(Keep::Everything);
         why::explain_file(&mut report, scenario, text, &open, lab);

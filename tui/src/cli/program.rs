@@ -12,7 +12,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use seedbed_model::file::Scenario;
 use seedbed_programs::{Problem, Program, Record, Records, Tier, native};
-use seedbed_report::{NarratedReport, shell_word};
+use seedbed_report::{Report, shell_word};
 use seedbed_text::visible;
 
 use super::output::tell;
@@ -211,13 +211,13 @@ pub(super) fn beside_nodes<T>(records: Option<&Records>, work: impl FnOnce() -> 
 
 /// Runs each node again, before a report claims that its seed repeats the run. The record is empty
 /// after `--check-determinism`, which has compared two whole runs instead.
-pub(super) fn check_repetition(report: &mut NarratedReport, record: &Record) {
+pub(super) fn check_repetition(report: &mut Report, record: &Record) {
     if let Some(execution) = report.execution.as_mut().filter(|it| it.repeatable)
         && let Some(node) = record.unrepeatable_node()
     {
         execution.repeatable = false;
         let warning = format!("{node} {}", Problem::Diverged);
-        report.report.warnings.push(warning);
+        report.warnings.push(warning);
     }
 }
 

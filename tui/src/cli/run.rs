@@ -90,7 +90,7 @@ pub(super) fn run(env: &Environment, options: &Options) -> anyhow::Result<Exit> 
     let mut session = session::open(&source.name, source.scenario.clone(), Seed(seed), keep);
     session.record_sections();
     session.run_to_end();
-    let report = session.narrated_report();
+    let report = session.report();
     if let Some(file) = trace_file {
         file.write(|out| trace::write(out, options.trace_format, session.as_ref()))?;
     }

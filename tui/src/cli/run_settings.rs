@@ -6,7 +6,7 @@ use seedbed_explain::search::why;
 use seedbed_explain::sweep::Settings;
 use seedbed_model::file::{self, Scenario};
 use seedbed_programs::Records;
-use seedbed_report::{ChangedRun, NarratedReport};
+use seedbed_report::{ChangedRun, Report};
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 
@@ -65,7 +65,7 @@ impl Configured {
     pub(super) fn print(
         &self,
         finished: &dyn Session,
-        mut report: NarratedReport,
+        mut report: Report,
         options: &run::Options,
     ) -> anyhow::Result<Exit> {
         let (format, layout) = (options.format, options.layout);
@@ -83,7 +83,7 @@ impl Configured {
             program::check_repetition(&mut report, &records.for_seed(seed));
         }
         let lab = explore_command_for(report.program, &self.name, &self.settings, seed, None);
-        let has_violation = report.verdicts.iter().any(|it| it.holds == Some(false));
+        let has_violation = report.verdicts.iter().any(|it| it.is_violated());
         if has_violation && finding::is_irregular(&self.scenario, seed) {
             report.cause = vec![finding::UNEXPLAINED.to_owned()];
         } else {
@@ -94,10 +94,10 @@ impl Configured {
         {
             output::tell(&format!("The node's backtrace:\n{backtrace}"));
         }
-        let warnings = &mut report.report.warnings;
+        let warnings = &mut report.warnings;
         warnings.splice(..0, self.warnings.iter().cloned());
         let width = layout.width.unwrap_or_else(output::width);
-        Settings::of(&self.name, &self.scenario, &self.settings).apply_to(&mut report.report);
+        Settings::of(&self.name, &self.scenario, &self.settings).apply_to(&mut report);
         let exit = options
             .strict
             .apply(report.status().into(), report.conclusion());
@@ -107,7 +107,7 @@ impl Configured {
             unchanged.run_to_end();
             let before = Figures::with_subject(&*unchanged, &self.subject, original, original);
             let after = Figures::with_subject(finished, &self.subject, original, &self.scenario);
-            let run = ChangedRun::narrated(&unchanged.outcome(), report, &self.settings);
+            let run = ChangedRun::new(&unchanged.outcome(), report, &self.settings);
             let run = Effects::between(&before, &after).add_to(run);
             match format {
                 Format::Text if layout.details => run.to_detailed_text(width),

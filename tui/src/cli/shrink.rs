@@ -132,7 +132,7 @@ pub(super) struct Advice {
 impl Advice {
     fn of_report(name: &str, text: &str, scenario: &Scenario, seed: Seed) -> Self {
         let open = |keep| session::open(name, scenario.clone(), seed, keep);
-        let mut report = open(Keep::Digest).narrated_report();
+        let mut report = open(Keep::Digest).report();
         why::explain_file(
             &mut report,
             scenario,
@@ -147,7 +147,7 @@ impl Advice {
             [&diagnosis.cure].into_iter().chain(others).cloned()
         });
         Self {
-            check: (report.headline_verdict()).map(|verdict| verdict.name().to_owned()),
+            check: (report.headline_check()).map(|check| check.name.to_owned()),
             cures: cures.collect(),
         }
     }

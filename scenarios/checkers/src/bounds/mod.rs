@@ -243,6 +243,21 @@ impl Bound {
         find(self.measure).expect("a bound is of a measure of the catalog")
     }
 
+    /// Describes the limits, as in `at most 5 ms`.
+    pub fn limits(&self) -> String {
+        let amount = |number: u64| self.unit().exact_text(number);
+        let limits = match (self.at_least, self.at_most) {
+            (Some(least), Some(most)) if least == most => amount(least),
+            (Some(least), Some(most)) => format!("from {} to {}", amount(least), amount(most)),
+            (Some(least), None) => format!("at least {}", amount(least)),
+            (None, most) => format!("at most {}", amount(most.unwrap_or(u64::MAX))),
+        };
+        match &self.times_that_of {
+            Some(other) => format!("{limits} times that of {other}"),
+            None => limits,
+        }
+    }
+
     /// Returns the unit of the limits.
     pub fn unit(&self) -> Unit {
         match self.times_that_of {
@@ -296,21 +311,7 @@ impl fmt::Display for Bound {
     /// Formats the bound as a statement, such as `write-amplification of leader is at least 3.0` or
     /// `latency-p99 of writes is at most 5 ms`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.measure, self.subject)?;
-        let unit = self.unit();
-        let amount = |number: u64| unit.exact_text(number);
-        match (self.at_least, self.at_most) {
-            (Some(least), Some(most)) if least == most => write!(f, " is {}", amount(least))?,
-            (Some(least), Some(most)) => {
-                write!(f, " is from {} to {}", amount(least), amount(most))?;
-            }
-            (Some(least), None) => write!(f, " is at least {}", amount(least))?,
-            (None, most) => write!(f, " is at most {}", amount(most.unwrap_or(u64::MAX)))?,
-        }
-        match &self.times_that_of {
-            Some(other) => write!(f, " times that of {other}"),
-            None => Ok(()),
-        }
+        write!(f, "{}{} is {}", self.measure, self.subject, self.limits())
     }
 }
 

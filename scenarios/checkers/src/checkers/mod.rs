@@ -83,6 +83,7 @@ pub mod atomicity;
 mod availability;
 mod bounded_staleness;
 mod causal;
+mod check_id;
 pub(crate) mod conflicts;
 mod consistent_prefix;
 mod convergence;
@@ -120,6 +121,7 @@ mod visibility;
 pub mod witness;
 pub mod workloads;
 
+pub use check_id::{CheckId, Expectation, ExpectedVerdict};
 pub use coverage::{Coverage, Support};
 pub use durability::interim;
 pub use final_state::{FinalState, KeyRange, Probe, ReplicaContents};

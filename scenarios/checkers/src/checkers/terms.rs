@@ -148,16 +148,6 @@ impl Terms {
     pub fn are_plain(&self) -> bool {
         *self == Self::default()
     }
-
-    /// Returns the name of a check together with these parameters, as in
-    /// `bounded-staleness (versions 2, time 50 ms)`.
-    pub fn label(&self, check: &str) -> String {
-        if self.are_plain() {
-            check.to_owned()
-        } else {
-            format!("{check} ({self})")
-        }
-    }
 }
 
 /// Formats the parameters that are set, as in `versions 2, time 50 ms`.
@@ -191,19 +181,23 @@ impl fmt::Display for Terms {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::checkers::CheckId;
 
     #[test]
     fn terms_are_part_of_a_checks_label() {
-        assert_eq!(Terms::default().label("durability"), "durability");
+        assert_eq!(CheckId::plain("durability").to_string(), "durability");
         let terms = Terms {
             versions: Some(2),
             time: Some(Span::from_millis(50)),
             ..Terms::default()
         };
-        assert_eq!(
-            terms.label("bounded-staleness"),
-            "bounded-staleness (versions 2, time 50 ms)"
+        let name = "bounded-staleness";
+        let (check, label) = (
+            CheckId { name, terms },
+            "bounded-staleness (versions 2, time 50 ms)",
         );
+        assert_eq!(check.to_string(), label);
+        assert!(check == label && check != name);
     }
 
     #[test]

@@ -5,7 +5,7 @@ use seedbed_sim::{EventId, Instant};
 use crate::history::{History, OperationId};
 
 use super::fingerprint::Fingerprints;
-use super::{Ruling, Terms, Unsupported};
+use super::{CheckId, Ruling, Terms, Unsupported};
 
 /// A checker's verdict on a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,10 +73,10 @@ impl Verdict {
         }
     }
 
-    /// Returns the check's name together with its parameters, as in
-    /// `bounded-staleness (versions 2)`.
-    pub fn label(&self) -> String {
-        self.terms.label(self.check)
+    /// Returns the check that the verdict is about.
+    pub fn id(&self) -> CheckId {
+        let (name, terms) = (self.check, self.terms);
+        CheckId { name, terms }
     }
 
     /// Creates a verdict from a checker's `Ruling`. If the checker does not support the history,

@@ -428,13 +428,9 @@ fn observe(
     };
     match target {
         Target::Verdict(check) => {
-            let verdict = session
-                .outcome()
-                .verdicts
-                .into_iter()
-                .find(|it| it.check == *check);
-            let holds = verdict
-                .and_then(|it| it.holds)
+            let report = session.outcome();
+            let (check, holds) = (report.verdict(&**check))
+                .and_then(|verdict| Some((verdict.check, verdict.ruling()?)))
                 .ok_or_else(|| unanswerable("the run has no verdict for this check"))?;
             let choice = if holds { "holds" } else { "violated" };
             Ok((

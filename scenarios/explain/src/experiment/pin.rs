@@ -1,14 +1,13 @@
 //! Writes what a run did into its file's expectations, and keeps the file's comments.
 
 use seedbed_checkers::bounds::{self, Bound, Subject};
-use seedbed_checkers::checkers::{self, Judgement, Verdict};
+use seedbed_checkers::checkers::{self, CheckId, ExpectedVerdict};
 use seedbed_model::catalog;
 use seedbed_model::file::bound::limit;
-use seedbed_model::file::model::{Expectation, ExpectedVerdict};
 use seedbed_model::file::seed_of;
 use seedbed_model::file::write::change::{bound_table, expectation_table};
 use seedbed_model::file::write::text::Table;
-use seedbed_report::Report;
+use seedbed_report::{CheckResult, VerdictReport};
 use seedbed_session::{Keep, Session, accepting_measure};
 use seedbed_sim::Seed;
 use toml_edit::DocumentMut;
@@ -51,10 +50,7 @@ impl Variant {
     /// Returns the reason if the run violates nothing, or if the file cannot be edited.
     pub fn failing(&self, finished: &dyn Session) -> Result<Self, String> {
         let report = finished.outcome();
-        let violated = verdicts(finished)
-            .iter()
-            .filter(|one| one.holds() == Some(false));
-        let violated = Vec::from_iter(violated);
+        let violated = Vec::from_iter(report.violations().map(|(check, _)| check));
         if violated.is_empty() {
             return Err("This run violates no check, so its file would not fail.".to_owned());
         }
@@ -66,8 +62,9 @@ impl Variant {
                 .then(|| ".verdict=holds".to_owned()),
             Entry::Bound(_) => drops_bounds.then(|| REMOVE.to_owned()),
         });
-        let unnamed = violated.into_iter().filter(|verdict| !self.names(verdict));
-        let tables = unnamed.map(|verdict| table_of(verdict, ExpectedVerdict::Holds));
+        let unnamed = violated.into_iter().filter(|check| !self.names(*check));
+        let tables =
+            unnamed.map(|check| expectation_table(check.expecting(ExpectedVerdict::Holds)));
         (self.with_seed(Seed(report.seed))?.edit(&edits)?).append("expect", tables.collect())
     }
 
@@ -86,11 +83,11 @@ impl Variant {
             (report.expectations).split_at(self.scenario.expectations.len());
         let edits = self.expectation_edits(|entry| {
             let correction = match entry {
-                Entry::Check(index) if of_checks[index].met == Some(true) => return None,
-                Entry::Bound(index) if of_bounds[index].met == Some(true) => return None,
+                Entry::Check(index) if of_checks[index].met() == Some(true) => return None,
+                Entry::Bound(index) if of_bounds[index].met() == Some(true) => return None,
                 Entry::Check(index) => {
-                    let Expectation { check, terms, .. } = self.scenario.expectations[index];
-                    outcome_of(&report, &terms.label(check)).map(|holds| {
+                    let verdict = report.verdict(self.scenario.expectations[index].id());
+                    verdict.and_then(VerdictReport::outcome).map(|holds| {
                         format!(".verdict={}", if holds { "holds" } else { "violated" })
                     })
                 }
@@ -98,10 +95,8 @@ impl Variant {
             };
             Some(correction.unwrap_or_else(|| REMOVE.to_owned()))
         });
-        let unnamed = verdicts(finished)
-            .iter()
-            .filter(|verdict| !self.names(verdict));
-        let tables = unnamed.filter_map(|verdict| self.new_table(verdict, &report, finished));
+        let unnamed = (report.verdicts.iter()).filter(|verdict| !self.names(verdict.check));
+        let tables = unnamed.filter_map(|verdict| self.new_table(verdict, finished));
         let mut tables = Vec::from_iter(tables);
         // A run in which nothing succeeds is undecided, although no single check is.
         if report.operations.ok == 0
@@ -114,20 +109,19 @@ impl Variant {
     }
 
     /// Returns the table that records a verdict, or that accepts the harm which left it undecided.
-    fn new_table(&self, verdict: &Verdict, report: &Report, run: &dyn Session) -> Option<Table> {
-        let is_in_catalog = checkers::find(verdict.check).is_some();
-        match (&verdict.judgement, accepting_measure(verdict.check)) {
-            (Judgement::Violated { .. }, _) => Some(table_of(verdict, ExpectedVerdict::Violated)),
-            (Judgement::Holds, _) => (is_in_catalog
-                && outcome_of(report, &verdict.label()).is_some())
-            .then(|| table_of(verdict, ExpectedVerdict::Holds)),
-            (Judgement::Undecided(_), Some(measure)) => self.bound_at_its_value(measure, run),
-            // A check that is asked for reports the harm as a violation.
-            (Judgement::Undecided(_), None) => {
-                is_in_catalog.then(|| table_of(verdict, ExpectedVerdict::Violated))
+    fn new_table(&self, verdict: &VerdictReport, run: &dyn Session) -> Option<Table> {
+        let is_in_catalog = checkers::find(verdict.check.name).is_some();
+        let expected = match (&verdict.result, accepting_measure(verdict.check.name)) {
+            (CheckResult::Violated(_), _) => ExpectedVerdict::Violated,
+            (CheckResult::Holds { .. }, _) if is_in_catalog => ExpectedVerdict::Holds,
+            (CheckResult::Undecided(_), Some(measure)) => {
+                return self.bound_at_its_value(measure, run);
             }
-            (Judgement::NotJudged(_), _) => None,
-        }
+            // A check that is asked for reports the harm as a violation.
+            (CheckResult::Undecided(_), None) if is_in_catalog => ExpectedVerdict::Violated,
+            _ => return None,
+        };
+        Some(expectation_table(verdict.check.expecting(expected)))
     }
 
     fn bound_at_its_value(&self, measure: &'static str, run: &dyn Session) -> Option<Table> {
@@ -147,9 +141,8 @@ impl Variant {
         is_new.then(|| bound_table(&self.scenario, bound))
     }
 
-    fn names(&self, verdict: &Verdict) -> bool {
-        let mut expectations = self.scenario.expectations.iter();
-        expectations.any(|one| one.check == verdict.check && one.terms == verdict.terms)
+    fn names(&self, check: CheckId) -> bool {
+        self.scenario.expectation_of(check).is_some()
     }
 
     /// Returns an assignment for each `[[expect]]` table for which `edit` gives the end of one. The
@@ -183,26 +176,6 @@ enum Entry {
 
 /// The end of an assignment that removes a table.
 const REMOVE: &str = "=";
-
-fn verdicts(finished: &dyn Session) -> &[Verdict] {
-    finished
-        .evidence()
-        .map_or(&[], |evidence| evidence.verdicts())
-}
-
-/// Returns whether the check with this label held, or `None` if it was not checked.
-fn outcome_of(report: &Report, label: &str) -> Option<bool> {
-    let mut verdicts = report.verdicts.iter();
-    verdicts.find(|verdict| verdict.check == label)?.outcome()
-}
-
-fn table_of(verdict: &Verdict, expected: ExpectedVerdict) -> Table {
-    expectation_table(Expectation {
-        check: verdict.check,
-        terms: verdict.terms,
-        verdict: expected,
-    })
-}
 
 /// Returns the suffix of an assignment that changes a bound's violated limit to the measured value,
 /// or `None` if there is no measured value.

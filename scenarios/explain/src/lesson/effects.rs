@@ -1,6 +1,7 @@
 //! What a change gained and what it cost, in two runs at one seed.
 
 use seedbed_checkers::bounds::{Direction, Subject, Unit};
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::dataflow::{RECOVERY, STUCK_CONSUMER};
 use seedbed_checkers::measures::grouped;
 use seedbed_ordered::SortedMap;
@@ -81,7 +82,7 @@ impl Effects {
         let breaks_guarantee = all_verdicts.iter().any(|it| it.trend == Trend::Worse);
         let mut rows = verdicts(before, after, &subject);
         let mut verdict_labels = Vec::from_iter(rows.iter().map(|it| it.label.clone()));
-        verdict_labels.extend(before.verdicts.iter().map(|it| it.check.clone()));
+        verdict_labels.extend(before.verdicts.iter().map(|it| it.check.to_string()));
         let (bounded, general): (Vec<_>, Vec<_>) = (before.measures.iter())
             .filter_map(|old| Some([old, after.measure_like(old)?]))
             .partition(|it| it[0].is_bounded);
@@ -154,7 +155,7 @@ impl Effects {
             first.is_some_and(|it| is_gain(&it.label)) && misses_none
         };
         let loses_check = (before.verdicts.iter())
-            .any(|it| it.is_expected && it.holds.is_some() && after.holds(&it.check).is_none());
+            .any(|it| it.is_expected && it.holds.is_some() && after.holds(it.check).is_none());
         let is_harmful = is_harmful(before, after);
         let is_shorter = after.duration < before.duration;
         let has_later_failures = has_later_failures(before, after);
@@ -228,10 +229,13 @@ impl Effects {
     /// Adds the effects to the report of the changed run.
     #[must_use]
     pub fn add_to(&self, run: ChangedRun) -> ChangedRun {
-        run.with_effects(self.paragraphs())
-            .with_dropped_work(self.is_harmful)
-            .with_shorter_run(self.is_shorter)
-            .with_later_failures(self.has_later_failures)
+        ChangedRun {
+            effects: self.paragraphs(),
+            drops_work: self.is_harmful,
+            is_shorter: self.is_shorter,
+            has_later_failures: self.has_later_failures,
+            ..run
+        }
     }
 
     /// Returns a warning if the change has only gains, which one run cannot show.
@@ -346,7 +350,7 @@ impl Figures {
         all.find(|it| it.entry.name == other.entry.name && it.subject == other.subject)
     }
 
-    fn holds(&self, check: &str) -> Option<bool> {
+    fn holds(&self, check: CheckId) -> Option<bool> {
         self.verdicts.iter().find(|it| it.check == check)?.holds
     }
 }
@@ -391,14 +395,14 @@ fn drops_messages(before: &Figures, after: &Figures) -> bool {
 /// Returns whether a change restores a guarantee other than those of progress.
 fn gains_consistency(before: &Figures, after: &Figures) -> bool {
     let remains =
-        |check: &str| (after.verdicts.iter()).any(|it| it.check == check && it.shows_harm);
+        |check: CheckId| (after.verdicts.iter()).any(|it| it.check == check && it.shows_harm);
     // During a fault, a script's only test of a guarantee may rightly be refused.
     let may_be_refused = after.has_fault && !after.has_load;
     let is_restored = |check| after.holds(check) == Some(true) || may_be_refused && !remains(check);
     (before.verdicts.iter())
-        .filter(|it| !PROGRESS.iter().any(|name| it.check.contains(name)))
+        .filter(|it| !PROGRESS.iter().any(|name| it.check.name.contains(name)))
         .filter(|it| it.holds == Some(false) || it.shows_harm && !before.has_violation())
-        .any(|it| is_restored(&it.check))
+        .any(|it| is_restored(it.check))
 }
 
 /// Returns whether a change avoids harm only by making its clients wait longer.
@@ -432,7 +436,7 @@ fn removes_violations(before: &Figures, after: &Figures) -> bool {
     let violated = before.verdicts.iter().filter(|it| it.holds == Some(false));
     let names_some = violated.clone().any(|it| it.is_expected);
     let mut relevant = violated.filter(|it| it.is_expected || !names_some);
-    relevant.all(|it| after.holds(&it.check) == Some(true))
+    relevant.all(|it| after.holds(it.check) == Some(true))
 }
 
 /// Returns a row for each way in which verdicts changed. It names the first such guarantee that the
@@ -451,15 +455,15 @@ fn verdicts(before: &Figures, after: &Figures, subject: &[PairView]) -> Vec<Pair
     ];
     let row = |(old, new, trend)| {
         let side = if new == Some(false) { after } else { before };
-        let checks = side.verdicts.iter().map(|it| &it.check);
+        let checks = side.verdicts.iter().map(|it| it.check);
         let checks = checks.filter(|it| {
             subject
                 .iter()
-                .all(|row| plain_name(&row.label) != plain_name(it))
+                .all(|row| row.label.split(' ').next().map(plain_name) != Some(plain_name(it.name)))
         });
-        let mut checks = checks.filter(|it| (before.holds(it), after.holds(it)) == (old, new));
+        let mut checks = checks.filter(|it| (before.holds(*it), after.holds(*it)) == (old, new));
         let label = match (checks.next()?, checks.count()) {
-            (first, 0) => first.clone(),
+            (first, 0) => first.to_string(),
             (first, more) => format!("{first} and {more} more"),
         };
         Some(pair(&label, word(old), word(new), trend))

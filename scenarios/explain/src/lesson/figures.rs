@@ -1,6 +1,7 @@
 //! The verdicts, measures and answers by which finished runs are compared.
 
 use seedbed_checkers::bounds::{self, MeasureEntry, Subject};
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::{History, Operation, without_padding};
 use seedbed_checkers::measures::wrong_queries;
 use seedbed_model::families::Ability;
@@ -15,7 +16,6 @@ use seedbed_text::words::list;
 use seedbed_view::view::{MainPicture, TableCell, Tone};
 
 use super::SubjectReadings;
-use super::script::check_name;
 use super::stalls::longest_stall;
 
 /// The measures of the whole run in which any change may gain or cost something.
@@ -76,7 +76,7 @@ pub struct Figures {
 
 #[derive(Clone, Debug)]
 pub(super) struct Verdict {
-    pub(super) check: String,
+    pub(super) check: CheckId,
     /// Whether the guarantee held, or `None` if it was not checked.
     pub(super) holds: Option<bool>,
     pub(super) is_expected: bool,
@@ -109,17 +109,14 @@ impl Figures {
     /// that will be compared must use the same one.
     pub fn of(finished: &dyn Session, about: &Scenario) -> Self {
         let (report, history) = (finished.outcome(), finished.history());
-        let position = |check: &str| {
-            let mut expectations = about.expectations.iter();
-            expectations.position(|it| it.terms.label(it.check) == check)
-        };
+        let position = |check| about.expectations.iter().position(|it| it.id() == check);
         let mut verdicts = Vec::from_iter(report.verdicts.iter().map(|it| Verdict {
-            check: it.check.clone(),
+            check: it.check,
             holds: it.outcome(),
-            is_expected: position(&it.check).is_some(),
-            shows_harm: it.holds == Some(false) || it.undecided,
+            is_expected: position(it.check).is_some(),
+            shows_harm: it.is_violated() || it.is_undecided(),
         }));
-        verdicts.order_by_key(|it| position(&it.check).unwrap_or(usize::MAX));
+        verdicts.order_by_key(|it| position(it.check).unwrap_or(usize::MAX));
 
         let mut asked = Vec::new();
         add_new(&mut asked, bounded(about));
@@ -202,7 +199,7 @@ impl Figures {
             let all = self.verdicts.iter().filter(|it| it.holds == holds);
             let all = all.filter(|it| it.is_expected || holds == Some(false));
             let mut checks: Vec<String> = Vec::new();
-            for name in all.map(|it| plain_name(&it.check)) {
+            for name in all.map(|it| plain_name(it.check.name)) {
                 checks.extend((!checks.contains(&name)).then_some(name));
             }
             if checks.len() > NAMED_MAX {
@@ -282,9 +279,9 @@ impl Measure {
     }
 }
 
-/// Returns a guarantee's name without its terms and variants.
+/// Returns a guarantee's name without its variants.
 pub(super) fn plain_name(check: &str) -> String {
-    match check_name(check).trim_end_matches("-in-real-time") {
+    match check.trim_end_matches("-in-real-time") {
         "cc" | "ccv" | "cm" => "causal consistency",
         other => other,
     }

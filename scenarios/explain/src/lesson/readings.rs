@@ -11,7 +11,6 @@ use seedbed_sim::Instant;
 use seedbed_view::view::ticks;
 
 use super::figures::{Measure, operation_label};
-use super::script::check_name;
 
 /// A finished run, from which figures are read.
 pub(super) struct Reader<'a> {
@@ -127,7 +126,7 @@ impl<'a> Reader<'a> {
     fn verdict(&self, check: &str) -> Reading {
         let report = self.session.outcome();
         let verdicts = report.verdicts.iter();
-        let verdicts = verdicts.filter(|verdict| check_name(&verdict.check) == check);
+        let verdicts = verdicts.filter(|verdict| verdict.check.name == check);
         let outcomes = Vec::from_iter(verdicts.map(VerdictReport::outcome));
         let (text, is_good) = if outcomes.contains(&Some(false)) {
             ("violated", Some(false))

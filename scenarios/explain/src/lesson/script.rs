@@ -86,8 +86,8 @@ impl Script {
     ) -> Result<Self, String> {
         let answer = lesson.answer.as_ref().ok_or("the lesson has no answer")?;
         let report = finished.outcome();
-        if let Some(unmet) = report.expectations.iter().find(|it| it.met != Some(true)) {
-            return Err(format!("the run does not show that {}", unmet.expect));
+        if let Some(unmet) = report.expectations.iter().find(|it| it.met() != Some(true)) {
+            return Err(format!("the run does not show that {unmet}"));
         }
         let mut run = Run::new(scenario, finished, story);
         for claim in lesson.choices.iter().flat_map(|choice| &choice.right_if) {
@@ -185,7 +185,7 @@ pub fn anchors(
             .incidents
             .iter()
             .flat_map(|it| &it.guarantees)
-            .map(|it| check_name(it)),
+            .map(|it| it.name),
     );
     checks.order();
     checks.dedup();
@@ -214,11 +214,6 @@ pub fn anchors(
     }
     listed.order_by_key(|it| it.0);
     listed
-}
-
-/// Returns the name of a check without its terms.
-pub(super) fn check_name(label: &str) -> &str {
-    label.split(' ').next().unwrap_or(label)
 }
 
 impl<'a> Run<'a> {
@@ -418,7 +413,7 @@ impl<'a> Run<'a> {
             Moment {
                 violation: Some(check),
                 ..
-            } => self.incidents(&|it| it.guarantees.iter().any(|it| check_name(it) == check)),
+            } => self.incidents(&|it| it.guarantees.iter().any(|it| it.name == check)),
             _ => match moment.event.unwrap_or_default() {
                 "crash" => traced(&|it| matches!(it.what, What::Crash { .. } | What::Halt { .. })),
                 "start" => traced(&|it| matches!(it.what, What::Boot { .. })),

@@ -1,8 +1,7 @@
 //! What a scenario is about, before it has run.
 
 use seedbed_checkers::bounds::Measured;
-use seedbed_checkers::checkers::{self, isolation::IsolationLevel};
-use seedbed_model::file::model::{Expectation, ExpectedVerdict};
+use seedbed_checkers::checkers::{self, Expectation, ExpectedVerdict, isolation::IsolationLevel};
 use seedbed_model::file::{Presentation, Scenario, edit};
 use seedbed_session::directions::measure_label;
 use seedbed_view::view::MainPicture;

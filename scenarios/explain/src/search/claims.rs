@@ -1,8 +1,9 @@
 //! The checks that must hold under faults that a scenario's author has not planned.
 
-use seedbed_checkers::checkers::{self, Terms, dataflow, invariants};
+use seedbed_checkers::checkers::{
+    self, CheckId, Expectation, ExpectedVerdict, dataflow, invariants,
+};
 use seedbed_hosts::Nodes;
-use seedbed_model::file::model::{Expectation, ExpectedVerdict};
 use seedbed_model::file::{Comments, Scenario, write_with_seed};
 use seedbed_report::status::is_about_staleness;
 use seedbed_report::{Excuse, Report, VerdictReport};
@@ -47,10 +48,10 @@ pub(super) struct Claims {
     pub(super) scenario: Scenario,
     /// The expectations of the original scenario that do not count.
     pub(super) ignored: Vec<String>,
-    /// The labels of the checks that the original scenario expects to hold.
-    pub(super) expected: Vec<String>,
-    /// The labels of the checks that the scenario violates on purpose.
-    pub(super) already_violated: Vec<String>,
+    /// The checks that the original scenario expects to hold.
+    pub(super) expected: Vec<CheckId>,
+    /// The checks that the scenario violates on purpose.
+    pub(super) already_violated: Vec<CheckId>,
 }
 
 impl Claims {
@@ -69,16 +70,13 @@ impl Claims {
             .map(ToString::to_string)
             .chain(scenario.bounds.iter().map(ToString::to_string))
             .collect();
-        let expected = scenario
-            .expectations
-            .iter()
-            .map(|it| it.terms.label(it.check))
-            .collect();
+        let expected = scenario.expectations.iter().map(Expectation::id).collect();
         let nodes = seedbed_hosts::node_type(&scenario.cluster.protocol, Nodes::ALL)
             .expect("all nodes are linked");
         for check in (nodes.invariants)(original) {
             if original.expectations.iter().all(|it| it.check != check) {
-                scenario.expectations.push(holds(check));
+                (scenario.expectations)
+                    .push(CheckId::plain(check).expecting(ExpectedVerdict::Holds));
             }
         }
         scenario.settle = scenario.settle.max(SETTLE_MIN);
@@ -91,34 +89,31 @@ impl Claims {
         }
     }
 
-    /// Returns whether the check with this label counts, whatever a run does.
-    pub(super) fn includes(&self, label: &str) -> bool {
-        let check = seedbed_session::checker_name(label);
-        let is_allowed = self.knows_promises() && is_unpromised(&self.scenario, check);
-        self.concerns(label) && (self.is_expected(label) || !is_allowed)
+    /// Returns whether a check counts, whatever a run does.
+    pub(super) fn includes(&self, check: CheckId) -> bool {
+        let is_allowed = self.knows_promises() && is_unpromised(&self.scenario, check.name);
+        self.concerns(check) && (self.expected.contains(&check) || !is_allowed)
     }
 
-    /// Returns whether a verdict is a violation that counts.
-    pub(super) fn is_broken_by(&self, verdict: &VerdictReport) -> bool {
-        verdict.holds == Some(false)
-            && self.concerns(&verdict.check)
-            && if is_about_staleness(verdict.name()) {
-                self.includes(&verdict.check) && verdict.excuse != Some(Excuse::SameOperations)
+    /// Iterates over the checks whose violations in `report` count.
+    pub(super) fn broken(&self, report: &Report) -> impl Iterator<Item = CheckId> {
+        let counts = |check: CheckId, excuse: Option<Excuse>| {
+            if is_about_staleness(check.name) {
+                self.includes(check) && excuse != Some(Excuse::SameOperations)
             } else {
-                verdict.excuse.is_none()
+                self.concerns(check) && excuse.is_none()
             }
+        };
+        (report.violations())
+            .filter_map(move |(check, violation)| counts(check, violation.excuse).then_some(check))
     }
 
-    /// Returns whether the search is about the check with this label.
-    fn concerns(&self, label: &str) -> bool {
-        let check = seedbed_session::checker_name(label);
-        let is_shown_on_purpose = self.already_violated.iter().any(|known| known == label);
-        check != PROGRESS
-            && (self.is_expected(label) || !is_about_time(check) && !is_shown_on_purpose)
-    }
-
-    fn is_expected(&self, label: &str) -> bool {
-        self.expected.iter().any(|expected| expected == label)
+    /// Returns whether the search is about a check.
+    fn concerns(&self, check: CheckId) -> bool {
+        let is_shown_on_purpose = self.already_violated.contains(&check);
+        check.name != PROGRESS
+            && (self.expected.contains(&check)
+                || !is_about_time(check.name) && !is_shown_on_purpose)
     }
 
     /// Returns whether anything says what the design promises. Only its file can say that of a
@@ -132,26 +127,26 @@ impl Claims {
     /// verdict had nothing to look at.
     pub(super) fn is_undecided(&self, verdict: &VerdictReport) -> bool {
         let is_needed = self.scenario.cluster.protocol.needs_program()
-            && (self.expected.is_empty() || self.is_expected(&verdict.check));
-        verdict.holds.is_none() && self.concerns(&verdict.check) && (verdict.undecided || is_needed)
+            && (self.expected.is_empty() || self.expected.contains(&verdict.check));
+        verdict.ruling().is_none()
+            && self.concerns(verdict.check)
+            && (verdict.is_undecided() || is_needed)
     }
 
     /// Returns the violation in the report of a run of `scenario`, if it has one that counts.
     pub(super) fn finding(&self, report: &Report, mut scenario: Scenario) -> Option<Finding> {
         // An invariant or a check that the file names comes first, as in a report's headline.
-        let broken = (report.verdicts.iter()).filter(|verdict| self.is_broken_by(verdict));
-        let verdict = broken.min_by_key(|verdict| {
-            !invariants::includes(verdict.name()) && !self.is_expected(&verdict.check)
+        let check = self.broken(report).min_by_key(|check| {
+            !invariants::includes(check.name) && !self.expected.contains(check)
         })?;
         scenario.bounds.clear();
-        let check = verdict.name();
-        if checkers::find(check).is_some() {
-            expect_unasked(&mut scenario, verdict, ExpectedVerdict::Holds);
+        if checkers::find(check.name).is_some() {
+            expect_unasked(&mut scenario, check.expecting(ExpectedVerdict::Holds));
         }
         Some(Finding {
             scenario,
             seed: Seed(report.seed),
-            check: check.to_owned(),
+            check: check.name.to_owned(),
         })
     }
 }
@@ -160,7 +155,7 @@ impl Claims {
 /// cure is complete is then the main question.
 ///
 /// If one does occur, returns all checks that its operations violate.
-fn expect_cures_to_hold(scenario: &mut Scenario, seed: Seed) -> Vec<String> {
+fn expect_cures_to_hold(scenario: &mut Scenario, seed: Seed) -> Vec<CheckId> {
     let expects_violation = |scenario: &Scenario| {
         scenario
             .expectations
@@ -170,57 +165,36 @@ fn expect_cures_to_hold(scenario: &mut Scenario, seed: Seed) -> Vec<String> {
     if !expects_violation(scenario) {
         return Vec::new();
     }
-    let verdicts = seedbed_session::open("", scenario.clone(), seed, Keep::Digest)
-        .outcome()
-        .verdicts;
-    let mut violated = Vec::from_iter(
-        verdicts
-            .into_iter()
-            .filter(|it| matches!(it.excuse, Some(Excuse::Expected | Excuse::SameOperations)))
-            .map(|it| it.check),
-    );
+    let report = seedbed_session::open("", scenario.clone(), seed, Keep::Digest).outcome();
+    let on_purpose = (report.violations())
+        .filter(|(_, it)| matches!(it.excuse, Some(Excuse::Expected | Excuse::SameOperations)));
+    let mut violated = Vec::from_iter(on_purpose.map(|(check, _)| check));
     for it in scenario
         .expectations
         .iter_mut()
         .filter(|it| !is_about_time(it.check))
     {
-        if !violated.contains(&it.terms.label(it.check)) {
+        if !violated.contains(&it.id()) {
             it.verdict = ExpectedVerdict::Holds;
         }
     }
-    violated.retain(|it| expects_violation(scenario) && !is_about_time(it));
+    violated.retain(|it| expects_violation(scenario) && !is_about_time(it.name));
     violated
 }
 
-/// Adds an expectation for the check of `verdict`, unless the scenario has one.
-pub(super) fn expect_unasked(
-    scenario: &mut Scenario,
-    verdict: &VerdictReport,
-    expected: ExpectedVerdict,
-) {
+/// Adds an expectation, unless the scenario has one of that name, or a file cannot name the check.
+pub(super) fn expect_unasked(scenario: &mut Scenario, new: Expectation) {
     let own = scenario.family().own_invariants();
     let mut names = checkers::all().map(|entry| entry.name).chain(own);
-    if let Some(check) = names.find(|name| *name == verdict.name())
-        && scenario.expectations.iter().all(|it| it.check != check)
+    if names.any(|name| name == new.check)
+        && scenario.expectations.iter().all(|it| it.check != new.check)
     {
-        let mut expectation = holds(check);
-        expectation.verdict = expected;
-        // The only parameter of a check that runs unasked is this model.
-        expectation.terms.model = (verdict.check != check).then_some(checkers::Model::CasRegister);
-        scenario.expectations.push(expectation);
+        scenario.expectations.push(new);
     }
 }
 
 pub(super) fn is_about_time(check: &str) -> bool {
     check.starts_with("availability") || check == dataflow::RECOVERY
-}
-
-fn holds(check: &'static str) -> Expectation {
-    Expectation {
-        check,
-        terms: Terms::default(),
-        verdict: ExpectedVerdict::Holds,
-    }
 }
 
 /// Returns whether a scenario is a script, and a run of it ended before all its steps began.

@@ -6,6 +6,7 @@
 
 use std::any::Any;
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_model::file::Scenario;
 use seedbed_ordered::SortedMap;
 use seedbed_report::text::{paragraph, short_label};
@@ -49,13 +50,13 @@ pub struct Searched {
     /// Whether a fault made some run end before all steps had begun.
     pub has_incomplete_runs: bool,
     /// The checks that held in the run without added faults, and that count.
-    pub checks: Vec<String>,
+    pub checks: Vec<CheckId>,
     /// The checks that ran but do not count, because nothing expects or promises them.
-    pub uncounted: Vec<String>,
+    pub uncounted: Vec<CheckId>,
     /// The expectations that do not count.
     pub ignored: Vec<String>,
     /// The checks that the scenario violates on purpose, even without added faults.
-    pub already_violated: Vec<String>,
+    pub already_violated: Vec<CheckId>,
     /// The settings that were changed in the scenario's file. The caller supplies them.
     pub settings: Vec<String>,
     /// The reason why the search stopped without a result.
@@ -115,16 +116,16 @@ impl<'a> EveryFault<'a> {
         let tested = plain
             .verdicts
             .iter()
-            .filter(|it| it.outcome() == Some(true) && self.claims.includes(&it.check));
+            .filter(|it| it.outcome() == Some(true) && self.claims.includes(it.check));
         let mut result = Searched {
             seed: self.seed.0,
             runs: vec![1],
-            checks: tested.map(|it| it.check.clone()).collect(),
+            checks: tested.map(|it| it.check).collect(),
             uncounted: plain
                 .verdicts
                 .iter()
-                .map(|it| it.check.clone())
-                .filter(|it| !self.claims.includes(it))
+                .map(|it| it.check)
+                .filter(|it| !self.claims.includes(*it))
                 .collect(),
             ignored: self.claims.ignored.clone(),
             already_violated: self.claims.already_violated.clone(),
@@ -213,9 +214,9 @@ impl<'a> EveryFault<'a> {
 
     /// Describes a violation that the file expects or allows. Any fault takes time, so that is none.
     fn concern(&self, report: &Report) -> Option<(Conclusion, String)> {
-        let mut violations = report.verdicts.iter().filter(|it| it.holds == Some(false));
-        let violation = violations.find(|it| !is_about_time(it.name()) && it.check != PROGRESS)?;
-        let harm = format!("{} ({})", violation.summary, violation.check);
+        let (check, violation) = (report.violations())
+            .find(|(check, _)| !is_about_time(check.name) && *check != PROGRESS)?;
+        let harm = format!("{} ({check})", violation.summary);
         Some((Conclusion::Violated, harm))
     }
 
@@ -254,8 +255,8 @@ impl<'a> EveryFault<'a> {
 
     /// Returns whether a run violates a claim, or leaves one undecided.
     fn stops(&self, report: &Report) -> bool {
-        (report.verdicts.iter())
-            .any(|verdict| self.claims.is_broken_by(verdict) || self.claims.is_undecided(verdict))
+        self.claims.broken(report).next().is_some()
+            || (report.verdicts.iter()).any(|verdict| self.claims.is_undecided(verdict))
     }
 
     fn conclude(&self, choices: &[Choice], result: Searched) -> Searched {
@@ -282,7 +283,7 @@ impl<'a> EveryFault<'a> {
                 format!(
                     "one run has no verdict on {}: {}",
                     it.check,
-                    it.reason.as_deref().unwrap_or_default()
+                    it.reason().unwrap_or_default()
                 )
             }),
             faults: faults.collect(),
@@ -485,9 +486,9 @@ impl Searched {
         {
             row("complete", &up_to(count));
         }
-        row("checked", &list(&self.checks));
+        row("checked", &list(&CheckId::labels(self.checks.clone())));
         if self.finding.is_none() {
-            row("uncounted", &list(&self.uncounted));
+            row("uncounted", &list(&CheckId::labels(self.uncounted.clone())));
             row(
                 "crashes",
                 "of a replica or a service: before each handler, in each disk operation, after each send and \

@@ -6,9 +6,10 @@
 use std::any::Any;
 
 use seedbed_checkers::checkers::dataflow::RECOVERY;
+use seedbed_checkers::checkers::{CheckId, ExpectedVerdict};
 use seedbed_model::families::{Harness, hunting};
 use seedbed_model::file::{self, Protocols, Scenario};
-use seedbed_report::Conclusion;
+use seedbed_report::{Conclusion, VerdictReport};
 use seedbed_search::strategy::{Adversary, Strike, Target};
 pub use seedbed_search::{Hazard, Strategy};
 use seedbed_session::steered::{self, Bursts, Hunted};
@@ -102,7 +103,7 @@ impl Hunt {
             tried: names(tried),
             untried: names(untried),
             ignored: self.claims.ignored.clone(),
-            already_violated: self.claims.already_violated.clone(),
+            already_violated: CheckId::labels(self.claims.already_violated.clone()),
             messages: strings(descriptor.message_kinds),
             // The notes of an outside program are the host's.
             notes: strings(
@@ -124,15 +125,12 @@ impl Hunt {
     pub fn run_with_bug(&self, seed: u64, planted: &dyn Any) -> (SeedResult, Option<Finding>) {
         let hunted = self.hunted(seed, planted);
         let (mut report, history) = (hunted.session.outcome(), hunted.session.history());
-        for it in &mut report.verdicts {
-            let reason = match &*it.check {
-                PROGRESS if it.holds == Some(false) => it.summary.clone(),
-                RECOVERY => {
-                    "a hunt leaves too little time after its faults; use a nemesis".to_owned()
-                }
-                _ => continue,
-            };
-            (it.holds, it.reason, it.undecided) = (None, Some(reason), false);
+        report.set_check_aside(
+            RECOVERY,
+            "a hunt leaves too little time after its faults; use a nemesis",
+        );
+        if let Some(stall) = report.verdict(PROGRESS).and_then(VerdictReport::violation) {
+            report.set_check_aside(PROGRESS, &stall.summary.clone());
         }
         let finding = self
             .claims
@@ -141,16 +139,15 @@ impl Hunt {
         let mut line = FileLine::new(&report, &history);
         let is_undecided = |verdict| self.claims.is_undecided(verdict);
         // Faults can keep one run from testing anything. The tally sees whether all runs were like that.
-        let doubt = (report.verdicts.iter()).find(|it| it.undecided && is_undecided(it));
+        let doubt = (report.verdicts.iter()).find(|it| it.is_undecided() && is_undecided(it));
         line.concern = doubt.filter(|_| finding.is_none()).map(|doubt| {
-            let reason = doubt.reason.as_deref().unwrap_or_default();
+            let reason = doubt.reason().unwrap_or_default();
             (Conclusion::Undecided, format!("{reason} ({})", doubt.check))
         });
         line.accepted = false;
         line.line.failing = finding.is_some();
-        line.line.unmet = (report.verdicts.iter())
-            .filter(|it| finding.is_some() && self.claims.is_broken_by(it))
-            .map(|it| format!("{} holds", it.check))
+        line.line.unmet = (self.claims.broken(&report).filter(|_| finding.is_some()))
+            .map(|check| check.expecting(ExpectedVerdict::Holds).to_string())
             .collect();
         line.hunt = Some(HuntCoverage {
             strategy: (self.strategy != Strategy::Independent)
@@ -180,7 +177,7 @@ impl Hunt {
         // Values that replicas have merged match no write, so any fault of a disk would leave
         // durability undecided.
         if self.strategy == Strategy::Aimed
-            && self.claims.includes("durability")
+            && self.claims.includes(CheckId::plain("durability"))
             && self.claims.scenario.descriptor().makes_values.is_some()
         {
             let of_disks = [Hazard::SlowDisks, Hazard::TornWrites, Hazard::DiskErrors];

@@ -25,7 +25,7 @@ impl Replay {
         if let Some(finding) = claims.finding(&report, scenario.clone()) {
             Self::Failed(Box::new(finding))
         } else if (report.verdicts.iter())
-            .any(|verdict| verdict.undecided || claims.is_undecided(verdict))
+            .any(|verdict| verdict.is_undecided() || claims.is_undecided(verdict))
         {
             Self::Undecided
         } else {

@@ -1,11 +1,11 @@
 //! The members that a [hunt](crate::search::hunt) adds to a sweep's file, and the summary of a hunt.
 
 use seedbed_checkers::measures::grouped;
-use seedbed_report::expectations::Expected;
 use seedbed_report::text::{paragraph, plural};
 use seedbed_search::{Hazard, Strategy};
 use serde::{Deserialize, Serialize};
 
+use super::expected::Expected;
 use super::tally::Remarks;
 use super::{FileLine, Summary, short, text};
 use crate::search::PROGRESS;
@@ -252,5 +252,5 @@ fn is_expected(summary: &Summary, check: &str) -> bool {
     summary
         .expectations
         .iter()
-        .any(|it| Expected::parse(&it.expect) == Expected::Holds(check))
+        .any(|it| it.expected() == Expected::Holds(check))
 }

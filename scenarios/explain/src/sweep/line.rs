@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use seedbed_checkers::checkers::ExpectedVerdict;
 use seedbed_checkers::measures::{Availability, Loss, Staleness};
 use seedbed_model::file::model::ChangeAction;
 use seedbed_model::file::{self, Scenario};
@@ -255,12 +256,10 @@ pub struct LagMeasure {
 impl Line {
     /// Creates the line for a run from its report.
     pub fn new(report: &Report) -> Self {
-        let unmet = report.unmet().map(|expectation| expectation.expect.clone());
+        let unmet = report.unmet().map(ToString::to_string);
         // A file expects every check to hold unless it says otherwise.
-        let unexpected = (report
-            .unexcused()
-            .filter(|verdict| !report.mentions(verdict)))
-        .map(|verdict| format!("{} holds", verdict.check));
+        let unexpected =
+            (report.unexpected()).map(|check| check.expecting(ExpectedVerdict::Holds).to_string());
         let outcome = |holds| match holds {
             Some(true) => Outcome::Holds,
             Some(false) => Outcome::Violated,
@@ -272,7 +271,7 @@ impl Line {
             failing: report.status() == Status::Failed,
             unmet: unmet.chain(unexpected).collect(),
             verdicts: verdicts
-                .map(|v| (v.check.clone(), outcome(v.outcome())))
+                .map(|v| (v.check.to_string(), outcome(v.outcome())))
                 .collect(),
             ended: report.ended.clone(),
             events: report.events,

@@ -44,6 +44,7 @@
 
 mod counts;
 mod effects;
+mod expected;
 mod hunt;
 mod line;
 mod live;

@@ -4,12 +4,12 @@ use seedbed_checkers::checkers::invariants::NO_PANIC;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::measures::grouped;
 use seedbed_model::families::checks::LOSS_CHECKS;
-use seedbed_report::expectations::Expected;
 use seedbed_report::status::{allowed_staleness, is_about_staleness};
 use seedbed_report::text::{line, paragraph, plural, short_label as label};
 use seedbed_report::{Conclusion, Status, run_command, with_settings};
 use seedbed_text::words::list;
 
+use super::expected::Expected;
 use super::tally::Remarks;
 use super::{ExpectationRow, Summary, VerdictRow, text};
 
@@ -26,11 +26,9 @@ pub(super) struct Answer<'a> {
 }
 
 pub(super) fn answer<'a>(summary: &'a Summary, remarks: &Remarks) -> Answer<'a> {
-    let place_of = |row: &VerdictRow, verdict: &str| {
-        let expect = format!("{} {verdict}", row.check);
-        (summary.expectations.iter()).position(|it| it.expect == expect)
-    };
-    let expects = |row: &VerdictRow, verdict: &str| place_of(row, verdict).is_some();
+    let place_of = |wanted| (summary.expectations.iter()).position(|row| row.expected() == wanted);
+    let expects_violation =
+        |row: &'a VerdictRow| place_of(Expected::Violated(&row.check)).is_some();
     let plain = |outcome, finding, seed| Answer {
         outcome,
         finding,
@@ -43,20 +41,16 @@ pub(super) fn answer<'a>(summary: &'a Summary, remarks: &Remarks) -> Answer<'a> 
     let worst = violated.rev().max_by_key(|it| {
         (
             it.check == NO_PANIC,
-            expects(it, "holds"),
-            expects(it, "is violated"),
+            place_of(Expected::Holds(&it.check)).is_some(),
+            expects_violation(it),
             it.violated.count,
             // The file's own expectations precede those that every run has.
-            place_of(it, "holds").map(std::cmp::Reverse),
+            place_of(Expected::Holds(&it.check)).map(std::cmp::Reverse),
         )
     });
     let hunt = remarks.hunt.as_ref();
     let unexplained = summary.expectations.iter().find(|it| {
-        it.unmet.count > 0
-            && matches!(
-                Expected::parse(&it.expect),
-                Expected::Holds(_) | Expected::Other
-            )
+        it.unmet.count > 0 && matches!(it.expected(), Expected::Holds(_) | Expected::Other)
     });
     if let Some(row) = worst {
         let finding = match summary.first_failing.filter(|_| hunt.is_some()) {
@@ -69,7 +63,7 @@ pub(super) fn answer<'a>(summary: &'a Summary, remarks: &Remarks) -> Answer<'a> 
         };
         Answer {
             check: Some(&row.check),
-            is_expected: expects(row, "is violated"),
+            is_expected: expects_violation(row),
             ..plain(
                 Conclusion::Violated,
                 finding,
@@ -134,8 +128,8 @@ pub(super) fn status(summary: &Summary, remarks: &Remarks) -> Status {
 /// Returns whether a run lost data although nothing in the file could excuse that. The lines that
 /// version 0.1 stored do not call such a run failing.
 fn has_unrecorded_failure(summary: &Summary, remarks: &Remarks) -> bool {
-    let could_excuse = |row: &ExpectationRow| match Expected::parse(&row.expect) {
-        Expected::Bound(measure, _) => measure == "acknowledged-writes-lost",
+    let could_excuse = |row: &ExpectationRow| match row.expected() {
+        Expected::Bound(measure) => measure == "acknowledged-writes-lost",
         expected => matches!(expected, Expected::Violated(_)),
     };
     let hunt = remarks.hunt.as_ref();
@@ -154,7 +148,7 @@ pub(super) fn allowance(summary: &Summary, remarks: &Remarks) -> Option<String> 
         let already = remarks.hunt.iter().flat_map(|hunt| &hunt.already_violated);
         already.into_iter().any(|known| known == check)
             || summary.expectations.iter().any(|row| {
-                matches!(Expected::parse(&row.expect),
+                matches!(row.expected(),
                     Expected::Holds(named) | Expected::Violated(named) if named == check)
             })
     };
@@ -163,8 +157,8 @@ pub(super) fn allowance(summary: &Summary, remarks: &Remarks) -> Option<String> 
         (is_about_staleness(check) || IsolationLevel::find(check).is_some()) && !is_mentioned(check)
     }));
     // A stale read that accompanies an expected violation needs no exception.
-    let expects_violation = (summary.expectations.iter())
-        .any(|row| matches!(Expected::parse(&row.expect), Expected::Violated(_)));
+    let expects_violation =
+        (summary.expectations.iter()).any(|row| matches!(row.expected(), Expected::Violated(_)));
     (!allowed.is_empty() && !expects_violation && summary.failing.count == 0)
         .then(|| allowed_staleness(&allowed))
 }

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::Deref;
 
+use seedbed_checkers::checkers::ExpectedVerdict;
 use seedbed_checkers::history::History;
 use seedbed_checkers::measures::{Access, Availability, availability_of};
 use seedbed_model::file::Scenario;
-use seedbed_model::file::model::ExpectedVerdict;
 use seedbed_report::{Conclusion, Report, Status};
 use serde::{Deserialize, Serialize};
 
@@ -201,7 +201,7 @@ impl FileLine {
             read_availability: availability(Access::Reads),
             write_availability: availability(Access::Writes),
             not_checked: verdicts
-                .filter_map(|it| it.reason.clone().map(|why| (it.check.clone(), why)))
+                .filter_map(|it| (it.reason()).map(|why| (it.check.to_string(), why.to_owned())))
                 .collect(),
         }
     }

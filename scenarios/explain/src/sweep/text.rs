@@ -3,7 +3,6 @@
 use seedbed_checkers::checkers::{dataflow, workloads};
 use seedbed_checkers::measures::grouped;
 use seedbed_ordered::SortedMap;
-use seedbed_report::expectations::Expected;
 use seedbed_report::text::{
     CLIENT_OUTAGES, FAILOVER_OUTAGES, line, measure_title, paragraph, plural, section,
 };
@@ -11,6 +10,7 @@ use seedbed_report::{run_command, with_settings};
 use seedbed_sim::Span;
 use seedbed_text::layout::{pad, width};
 
+use super::expected::Expected;
 use super::tally::{READ_OUTAGE, Remarks, WRITE_OUTAGE};
 use super::{Rate, Shortest, SpreadRow, Summary, Until, short};
 
@@ -254,7 +254,7 @@ fn expectations(out: &mut String, summary: &Summary) {
     section(out, "Expectations");
     for row in &summary.expectations {
         let verdict = |check| summary.verdicts.iter().find(|it| it.check == check);
-        let held = match Expected::parse(&row.expect) {
+        let held = match row.expected() {
             Expected::Violated(check) => verdict(check).map_or(0, |it| it.held),
             _ => 0,
         };

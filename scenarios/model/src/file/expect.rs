@@ -2,14 +2,16 @@
 
 use seedbed_checkers::bounds::{Bound, Subject};
 use seedbed_checkers::checkers::models::{self, ModelEntry};
-use seedbed_checkers::checkers::{self, CatalogEntry, Level, Model, Term, Terms};
+use seedbed_checkers::checkers::{
+    self, CatalogEntry, Expectation, ExpectedVerdict, Level, Model, Term, Terms,
+};
 use seedbed_checkers::measures::Access;
 use toml_edit::Key;
 
 use super::bound::{bound_fields, catalog_name, operation_field};
 use super::fields::{self, KEYWORD, Pass, Scope, fields, form};
 
-use super::model::{Expectation, ExpectedVerdict, Load, Step, Writes};
+use super::model::{Load, Step, Writes};
 use super::near::{alternatives, quoted};
 use super::reader::{Table, Value};
 use super::write::basic_string;
@@ -60,12 +62,8 @@ pub(super) fn read_expectations(
             verdict: ExpectedVerdict::Holds,
         };
         check_fields(pass, &mut it, &uses, &own);
-        if all
-            .iter()
-            .any(|other| other.check == it.check && other.terms == it.terms)
-        {
-            let label = it.terms.label(it.check);
-            let message = format!("is `{label}`, which already has an expectation");
+        if all.iter().any(|other| other.id() == it.id()) {
+            let message = format!("is `{}`, which already has an expectation", it.id());
             pass.fail("check", &message, "each check once on the same terms");
         }
         all.extend(pass.finish().then_some(it));

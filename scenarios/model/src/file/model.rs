@@ -8,12 +8,11 @@
 //! then the clients. Scripted clients come first, in file order, followed by the clients of each
 //! workload.
 
-use std::fmt;
 use std::ops::Range;
 
 pub use seedbed_base::kv::Level as RequestLevel;
 use seedbed_checkers::bounds::Bound;
-use seedbed_checkers::checkers::Terms;
+use seedbed_checkers::checkers::{CheckId, Expectation, ExpectedVerdict};
 use seedbed_checkers::history::Function;
 use seedbed_sim::{
     ClockConfig, DiskConfig, DiskFaultKind, DiskTimes, Distribution, Fault, LinkSpec, NetworkSpec,
@@ -107,6 +106,12 @@ impl Default for Limits {
 }
 
 impl Scenario {
+    /// Returns the verdict that the scenario expects of a check, if it names the check.
+    pub fn expectation_of(&self, check: CheckId) -> Option<ExpectedVerdict> {
+        let mut expectations = self.expectations.iter();
+        Some(expectations.find(|own| own.id() == check)?.verdict)
+    }
+
     /// Creates an empty scenario for `cluster` that lasts a century.
     #[doc(hidden)]
     pub fn plain(cluster: Cluster) -> Self {
@@ -525,38 +530,6 @@ pub struct TimedFault {
     pub faults: Vec<Fault>,
     /// Whether later random partitions are sampled as if these faults had not happened.
     pub keep_draws: bool,
-}
-
-/// The expected result of one check.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Expectation {
-    /// The name of the check in the [catalog of checkers](seedbed_checkers::checkers::CATALOG).
-    pub check: &'static str,
-    /// The parameters of the check.
-    pub terms: Terms,
-    /// The expected verdict.
-    pub verdict: ExpectedVerdict,
-}
-
-impl fmt::Display for Expectation {
-    /// Formats the expectation, such as `read-your-writes-in-real-time is violated` or
-    /// `bounded-staleness (versions 2) holds`.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let verb = match self.verdict {
-            ExpectedVerdict::Holds => "holds",
-            ExpectedVerdict::Violated => "is violated",
-        };
-        write!(f, "{} {verb}", self.terms.label(self.check))
-    }
-}
-
-/// The verdict that a check is expected to return.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum ExpectedVerdict {
-    /// `holds`: the guarantee is expected to hold.
-    Holds,
-    /// `violated`: the guarantee is expected to be violated.
-    Violated,
 }
 
 /// An earlier name of [`Function`].

@@ -20,6 +20,7 @@ mod lanes;
 
 use std::sync::Arc;
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::{self, History, Operation, OperationId};
 use seedbed_model::file::model::Arrivals;
 use seedbed_ordered::{SortSlice, SortedSet};
@@ -70,7 +71,7 @@ pub fn focus_on(operations: Vec<OperationId>, at: Instant) -> Arc<AnomalyView> {
     Arc::new(AnomalyView {
         at,
         step: 0,
-        guarantee: String::new(),
+        guarantee: CheckId::default(),
         summary: String::new(),
         story: Vec::new(),
         operations,

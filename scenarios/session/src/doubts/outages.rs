@@ -1,10 +1,9 @@
 //! Doubts the requests that keep failing although no fault accounts for it.
 
 use seedbed_checkers::bounds::Bound;
-use seedbed_checkers::checkers::{self, CatalogEntry};
+use seedbed_checkers::checkers::{self, CatalogEntry, Expectation};
 use seedbed_checkers::history::Operation;
 use seedbed_checkers::measures::{Access, Selection, grouped, is_answered, plural};
-use seedbed_model::file::model::Expectation;
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Instant, Span};
 use seedbed_view::view::ticks;

@@ -306,7 +306,7 @@ impl<'a> Recording<'a> {
         let checks = scenario.family().checks()?;
         checks.cause(&Violation {
             scenario,
-            check: super::checker_name(&finding.guarantee),
+            check: finding.guarantee.name,
             operation: (finding.operations.last()).map(|it| self.history.operation(*it)),
             at: finding.at,
             clues: self.evidence.clues(),

@@ -27,7 +27,7 @@ use std::sync::Arc;
 use seedbed_base::inspect::{Inspect, Positions, Progress};
 use seedbed_checkers::failovers::{self, Failover, Parked, Reign};
 use seedbed_model::cluster::ReplicaState;
-use seedbed_report::{CommitFacts, Report, RunFacts};
+use seedbed_report::{CommitReport, FailoverReport, Report, VacancyReport};
 use seedbed_sim::{Instant, NodeId};
 use seedbed_view::view::ReignView;
 
@@ -184,8 +184,8 @@ pub(super) fn latest_leader(core: &Core) -> Option<&str> {
     Some(&leading.max_by_key(|reign| reign.epoch)?.leader)
 }
 
-/// Builds a report from `facts` and the run's failovers, vacancies and commit waits.
-pub(super) fn report(plan: &Plan, core: &Core, facts: RunFacts) -> Report {
+/// Adds the run's failovers, vacancies and commit waits to its report.
+pub(super) fn add_to_report(plan: &Plan, core: &Core, report: &mut Report) {
     let (leadership, cluster) = (&core.leadership, &core.cluster);
     let configuration = plan.scenario.configuration_at(cluster.now());
     let mode = |leader: Option<&str>| {
@@ -194,17 +194,17 @@ pub(super) fn report(plan: &Plan, core: &Core, facts: RunFacts) -> Report {
     };
     let last = leadership.reigns().find_map(<[Reign]>::last);
     let waits = leadership.commit_waits.iter();
-    let facts = RunFacts {
-        commits: CommitFacts {
-            mode: mode(last.map(|it| &*it.leader)),
-            waits: waits.flat_map(|it| it.over.iter().copied()).collect(),
-        },
-        failovers: failovers(plan, core),
-        ..facts
-    };
-    Report::new(facts)
-        .with_modes(|leader| mode(Some(leader)))
-        .with_vacancies(leadership.vacancies.all())
+    let waits = Vec::from_iter(waits.flat_map(|it| it.over.iter().copied()));
+    report.commits = CommitReport::new(mode(last.map(|it| &*it.leader)), &waits);
+    report.vacancies = Vec::from_iter(leadership.vacancies.all().iter().map(VacancyReport::new));
+    for failover in failovers(plan, core) {
+        // A report names the new leader's acknowledgement rule only if it differs.
+        let [old, new] = [&failover.before, &failover.leader].map(|leader| mode(Some(leader)));
+        report.failovers.push(FailoverReport {
+            mode: (new != old).then_some(new),
+            ..FailoverReport::new(&failover)
+        });
+    }
 }
 
 /// Returns the cost of each change of leader, component by component.

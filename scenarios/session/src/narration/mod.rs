@@ -18,7 +18,7 @@ use seedbed_model::file::model::{ChangeAction, Client, Load, Scenario};
 use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_programs::Tier;
 use seedbed_report::text::{nanos, shown_time};
-use seedbed_report::{Execution, FailoverReport, GeneratedValues, NarratedReport, StoryLine};
+use seedbed_report::{Execution, FailoverReport, GeneratedValues, Report, StoryLine};
 use seedbed_sim::{EventId, Instant, Kind, Span};
 use seedbed_text::words::list;
 use seedbed_view::view::StopView;
@@ -28,7 +28,7 @@ use super::core::Core;
 use super::milestones::{Milestone, MilestoneSeries};
 use super::plan::Plan;
 use super::reports::{ProofDetail, report};
-use super::sections::sections;
+use super::sections::{charts, recorded_warnings, sections};
 use super::view_cache::ViewCache;
 
 /// The interval within which milestones can share a line.
@@ -42,8 +42,8 @@ const SERIES_LINES_MAX: usize = 3;
 const LONG_OPERATION: Span = Span::from_millis(10);
 
 /// Returns the report of a finished run, with its story.
-pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
-    let report = report(plan, core, ProofDetail::Explained);
+pub(super) fn narrated_report(plan: &Plan, core: &Core) -> Report {
+    let mut report = report(plan, core, ProofDetail::Explained);
     let history = &core.lifecycle.history;
     // Lines with equal times keep this order, in which causes precede their effects.
     let mut story = faults::lines(&core.lifecycle.faults, &plan.names);
@@ -65,24 +65,23 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
         ));
     }
     story.order_by_key(|it| (it.at(), it.ends_a_step()));
-    let mut sections = sections(plan, core, None, &mut ViewCache::default());
-    sections.retain(|it| it.is_reported);
+    report.warnings.extend(recorded_warnings(plan, core));
+    report.add_sections(
+        sections(plan, core, None, &mut ViewCache::default()),
+        charts(plan, core, &mut ViewCache::default()),
+    );
     let measures = core.samples.values(history).map(|(measure, number)| {
         let unit = measure.entry.unit;
         (measure.entry.name, Amount { number, unit })
     });
-    let has_keys = plan.descriptor.replicates_keys;
-    let evidence = report.evidence(history, &core.support);
-    let mut narrated = NarratedReport::new(report, history, story, has_keys, &|it| {
+    report.measures = measures.collect();
+    report.execution = execution(plan, core);
+    report.program = Protocols::of(&plan.scenario).program();
+    report.generated_values = generated_values(&plan.scenario);
+    report.narrate(history, &core.support, story, &|it| {
         is_generated(&plan.scenario, it)
     });
-    narrated.measures = measures.collect();
-    narrated.evidence = evidence;
-    narrated.execution = execution(plan, core);
-    narrated.protocol_sections = sections;
-    narrated.program = Protocols::of(&plan.scenario).program();
-    narrated.generated_values = generated_values(&plan.scenario);
-    narrated
+    report
 }
 
 fn execution(plan: &Plan, core: &Core) -> Option<Execution> {
@@ -90,7 +89,7 @@ fn execution(plan: &Plan, core: &Core) -> Option<Execution> {
     let tier = harness.record()?.tier();
     let mut series = core.milestones.series.iter();
     let repeatable = tier == Tier::Exact && series.all(|it| it.kind.0 != UNREPEATABLE);
-    Some(Execution::new(tier, repeatable))
+    Some(Execution { tier, repeatable })
 }
 
 /// Returns the main lines of the story, each at the event after which it is true.

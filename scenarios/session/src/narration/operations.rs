@@ -72,10 +72,7 @@ pub(super) fn ending(report: &Report, history: &History, state: &FinalState) -> 
     if history.accesses(OperationId(0)).is_some() {
         return Some(StoryLine::event(at, "end", final_rows(state)?));
     }
-    let has_final_violation = report
-        .verdicts
-        .iter()
-        .any(|verdict| verdict.at_ms == Some(report.virtual_ms));
+    let has_final_violation = (report.violations()).any(|(_, it)| it.at == at);
     if has_final_violation
         || history.key_count() > FINAL_KEYS_MAX
         || history.first_beyond_keys().is_some()

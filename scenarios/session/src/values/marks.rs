@@ -9,7 +9,6 @@ use seedbed_view::view::values::{Disagreement, Remark, When};
 use seedbed_view::view::{IncidentKind, IncidentView};
 
 use super::{Builder, when};
-use crate::checker_name;
 use crate::evidence::{includes, shows, stored_key};
 
 /// The number of times that one remark is made in a picture.
@@ -30,7 +29,7 @@ fn harm(incident: &IncidentView) -> &'static str {
         incident
             .guarantees
             .iter()
-            .any(|guarantee| checker_name(guarantee).starts_with(start))
+            .any(|guarantee| guarantee.name.starts_with(start))
     };
     match incident.kind {
         IncidentKind::StaleRead if violates("read-your-writes") => "stale: misses own write",

@@ -3,12 +3,11 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use seedbed_checkers::bounds::{self, Direction, MeasureEntry, Measured, Subject};
-use seedbed_checkers::checkers::Terms;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
+use seedbed_checkers::checkers::{Expectation, ExpectedVerdict, Terms};
 use seedbed_model::file::Scenario;
-use seedbed_model::file::model::{Expectation, ExpectedVerdict};
 use seedbed_ordered::{SortSlice, SortedMap};
-use seedbed_report::Report;
+use seedbed_report::{Report, VerdictReport};
 use seedbed_session::Keep;
 use seedbed_sim::Seed;
 use serde::Serialize;
@@ -217,18 +216,19 @@ fn run_unguarded(name: &str, design: &Design, seed: u64) -> Ran {
                 let mut expected = design.scenario.expectations.iter();
                 LEVELS.contains(&level) || expected.any(|it| it.check == level.name())
             };
-            verdicts.retain(|it| IsolationLevel::find(&it.check).is_none_or(is_shared));
-            verdicts.order_by_key(|it| IsolationLevel::find(&it.check));
+            let level = |verdict: &VerdictReport| IsolationLevel::find(verdict.check.plain_name()?);
+            verdicts.retain(|it| level(it).is_none_or(is_shared));
+            verdicts.order_by_key(level);
             Ran {
                 never_begun: numbers.pop().flatten().unwrap_or_default(),
                 numbers,
                 fell: verdicts
                     .iter()
-                    .map(|it| (it.check.clone(), it.outcome().map(|holds| !holds)))
+                    .map(|it| (it.check.to_string(), it.outcome().map(|holds| !holds)))
                     .collect(),
                 not_checked: verdicts
                     .into_iter()
-                    .filter_map(|it| Some((it.check, it.reason?)))
+                    .filter_map(|it| Some((it.check.to_string(), it.reason()?.to_owned())))
                     .collect(),
                 warnings,
                 broke_off: None,

@@ -59,7 +59,8 @@ pub(super) fn gather(
                 .is_some_and(|it| names_a_replica(it, &operations, &labels)),
         operations: Vec::new(),
         faults: Vec::new(),
-        others: others.map(|f| (f.at, f.guarantee.clone())).collect(),
+        others: others.map(|f| (f.at, f.guarantee.to_string())).collect(),
+        guarantee: (focus.as_ref()).map_or_else(String::new, |it| it.guarantee.to_string()),
         focus,
     };
     let causes = Causes::new(session, &operations, scene.focus.as_deref());

@@ -54,11 +54,11 @@ pub fn picture_of_run(
         summary: finding.summary.clone(),
         story: finding.story.clone(),
     });
-    let guarantee = found.map(|finding| finding.guarantee.as_str());
+    let guarantee = found.map(|finding| finding.guarantee.to_string());
     let timeline = Timeline {
         history: &session.history(),
         title,
-        fallen: guarantee.zip(witness.as_ref()),
+        fallen: guarantee.as_deref().zip(witness.as_ref()),
         clock: Clock::Times,
         faults: &faults_of_run(session),
     };

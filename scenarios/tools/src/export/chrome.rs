@@ -283,7 +283,7 @@ impl<'a> Collector<'a> {
     fn add_operation(
         &mut self,
         operation: &Operation,
-        proves: Option<&SortedSet<&str>>,
+        proves: Option<&SortedSet<String>>,
         now: Instant,
     ) {
         let Some(&client) = self.clients.get(&operation.invoked_by) else {
@@ -389,14 +389,14 @@ impl<'a> Collector<'a> {
 }
 
 /// Maps each operation in a witness to the guarantees whose violation it helps to prove.
-fn guarantees(findings: &[Arc<AnomalyView>]) -> SortedMap<OperationId, SortedSet<&str>> {
-    let mut proves: SortedMap<OperationId, SortedSet<&str>> = SortedMap::new();
+fn guarantees(findings: &[Arc<AnomalyView>]) -> SortedMap<OperationId, SortedSet<String>> {
+    let mut proves: SortedMap<OperationId, SortedSet<String>> = SortedMap::new();
     for finding in findings {
         for operation in &finding.operations {
             proves
                 .entry(*operation)
                 .or_default()
-                .insert(&finding.guarantee);
+                .insert(finding.guarantee.to_string());
         }
     }
     proves

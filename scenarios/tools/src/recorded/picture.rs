@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::OperationId;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 use seedbed_text::layout::excerpt;
@@ -89,7 +90,7 @@ impl RecordedRun {
             Arc::new(AnomalyView {
                 at: self.ended_at(),
                 step: 0,
-                guarantee: failure.check.clone(),
+                guarantee: CheckId::default(),
                 summary: excerpt(&failure.summary, 2 * LINE_MAX),
                 story: events
                     .map(|it| format!("{}: {}", it.at(), excerpt(&it.text, LINE_MAX)))
@@ -124,6 +125,7 @@ impl RecordedRun {
             is_proof_abridged: false,
             operations: Vec::new(),
             faults: Vec::new(),
+            guarantee: (header.failure.as_ref()).map_or_else(String::new, |it| it.check.clone()),
             focus,
             others: Vec::new(),
         }

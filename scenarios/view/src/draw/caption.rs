@@ -76,7 +76,7 @@ pub(super) fn description(scene: &Scene) -> String {
     if let Some(focus) = &scene.focus {
         text.push_str(&format!(
             " {} is violated: {}",
-            focus.guarantee, focus.summary
+            scene.guarantee, focus.summary
         ));
         for line in &focus.story {
             text.push(' ');
@@ -183,7 +183,7 @@ impl Pen<'_> {
     /// Writes the explanation of the witness, and mentions any other violations.
     fn story(&mut self, scene: &Scene) {
         let Some(focus) = &scene.focus else { return };
-        let heading = format!("{} is violated: {}", focus.guarantee, focus.summary);
+        let heading = format!("{} is violated: {}", scene.guarantee, focus.summary);
         let preface = scene.is_proof_abridged.then_some(
             "Each operation went to several replicas. The lines below name only the one that \
              coordinated it or completed its quorum.",

@@ -678,7 +678,7 @@ impl Drawing<'_> {
             return;
         };
         let x = self.places.x(focus.at);
-        let words = format!("{} violated", focus.guarantee);
+        let words = format!("{} violated", self.scene.guarantee);
         self.canvas
             .group(&format!("{words} at {}", focus.at), |canvas| {
                 canvas.polygon("flag", &flag(x));

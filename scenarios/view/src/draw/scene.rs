@@ -41,6 +41,8 @@ pub struct Scene {
     pub faults: Vec<FaultSpan>,
     /// The violated guarantee whose witness is highlighted and explained.
     pub focus: Option<Arc<AnomalyView>>,
+    /// The label of the check that `focus` violates. A trace file has only this label.
+    pub guarantee: String,
     /// The times and names of other guarantees that were violated in the window.
     pub others: Vec<(Instant, String)>,
 }

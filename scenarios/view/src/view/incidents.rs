@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::OperationId;
 use seedbed_sim::{EventId, Instant};
 
@@ -22,12 +23,19 @@ pub struct IncidentView {
     pub summary: String,
     /// The guarantees whose reported violations belong to this incident. The list is empty if no
     /// checker reported the incident.
-    pub guarantees: Vec<String>,
+    pub guarantees: Vec<CheckId>,
     /// The first checker finding that belongs to this incident.
     pub anomaly: Option<Arc<AnomalyView>>,
     /// The operation concerned, such as the stale read, the lost write or the first request of an
     /// outage.
     pub operation: Option<OperationId>,
+}
+
+impl IncidentView {
+    /// Returns the labels of the violated guarantees.
+    pub fn labels(&self) -> Vec<String> {
+        CheckId::labels(self.guarantees.iter().copied())
+    }
 }
 
 /// The kind of an incident. Each variant describes the event at which the incident is located.

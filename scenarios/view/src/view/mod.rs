@@ -33,6 +33,7 @@ pub mod values;
 
 use std::sync::Arc;
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::OperationId;
 use seedbed_sim::{EventId, Fault, FaultId, Instant, NodeId, Span};
 
@@ -263,8 +264,8 @@ pub struct AnomalyView {
     /// The simulation step at which the violation became visible. It is used to jump to the
     /// violation.
     pub step: u64,
-    /// The name of the guarantee's checker, such as `read-your-writes-in-real-time`.
-    pub guarantee: String,
+    /// The violated check.
+    pub guarantee: CheckId,
     /// A one-line summary of what a client saw and what it should have seen.
     pub summary: String,
     /// A description of the witness in virtual time, with one line per operation.

@@ -390,7 +390,7 @@ fn search(lab: &Lab, finished: Box<dyn Session>, panel: PanelId, filter: String)
             }),
             PanelId::Anomalies => (incidents.len(), &|index| {
                 let it = &incidents[index];
-                pattern.matches(&[&it.title, &it.summary, &it.guarantees.join(" ")])
+                pattern.matches(&[&it.title, &it.summary, &it.labels().join(" ")])
             }),
             _ => (finished.event_count() as usize, &|index| {
                 finished

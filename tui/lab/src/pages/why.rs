@@ -36,7 +36,7 @@ pub(super) fn write(model: &Model, lab: &Lab, document: &mut Document) {
         document.heading("Violates");
         document.hanging(
             ("   ", Tint::Plain),
-            &incident.guarantees.join(", "),
+            &incident.labels().join(", "),
             Tint::Plain,
         );
     }

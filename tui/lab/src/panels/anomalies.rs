@@ -86,7 +86,7 @@ fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
             (marker(index == lab.incident).to_owned(), Tint::Accent),
             (format!("{:>11} ", text::clock(incident.at)), Tint::Dim),
             (format!("{glyph} {}", incident.title), tint),
-            (format!("  {}", incident.guarantees.join(", ")), Tint::Dim),
+            (format!("  {}", incident.labels().join(", ")), Tint::Dim),
         ]);
         if line.width() > usize::from(area.width) {
             line.spans.pop();

@@ -166,11 +166,11 @@ fn a_report_claims_only_what_the_run_shows() {
             .clone();
         let mut run = session::open("mine.toml", scenario, Seed(1), Keep::Everything);
         run.run_to_end();
-        run.narrated_report()
+        run.report()
     };
     let text = report(FAILOVER).to_detailed_text(1_000);
     assert!(text.contains("from 1.922 s to 2.058 s"), "{text}");
-    let unchecked = report(&OVERLOAD.replace("at_most = \"100ms\"", "at_most = \"10s\"")).report;
+    let unchecked = report(&OVERLOAD.replace("at_most = \"100ms\"", "at_most = \"10s\""));
     let text = ChangedRun::new(&unchecked, unchecked.clone(), &[]).to_detailed_text(100);
     assert!(text.contains("With this change, no guarantee was checked"));
 }

@@ -122,9 +122,9 @@ fn where_rows_have_no_room_a_line_says_how_many() {
 fn a_section_that_no_family_has_is_told_by_the_report_and_drawn_as_a_picture() {
     let scenario = catalog::load("ddia/5-3").expect("it is in the catalog");
     let run = session::open("ddia/5-3", scenario, Seed(1), Keep::Digest);
-    let report = run.report();
+    let mut report = run.outcome();
     let plain = report.to_text();
-    let report = report.with_sections(&[tides(), shore()]);
+    report.add_sections(vec![tides().into(), shore().into()], vec![tides(), shore()]);
     let text = report.to_text();
     let added = text.strip_prefix(&plain).expect("it stands at the end");
     insta::assert_snapshot!("section_in_a_report", added);

@@ -68,7 +68,7 @@ pub(super) fn command(
 pub(super) fn report(folder: &Folder<'_>, run: &Run, layout: ReportLayout) -> anyhow::Result<Exit> {
     let exercise = folder.catalog.lookup(&run.exercise)?;
     let (simulation, seed) = (simulation(folder, exercise, run)?, run.seed.or_default());
-    let mut report = simulation.open(seed, Keep::Digest).narrated_report();
+    let mut report = simulation.open(seed, Keep::Digest).report();
     let lab = command(folder, "lab", exercise, run.variant(), seed);
     let open = || simulation.open(seed, Keep::Everything);
     why::explain(&mut report, simulation.scenario(), &open, &lab);

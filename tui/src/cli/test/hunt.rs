@@ -86,7 +86,7 @@ pub(super) fn hunt(
     };
     let path = folder::reserve(parent)?;
     let (session, run) = super::run(env, &finding.scenario, finding.seed.0);
-    let results = results_json(&session.narrated_report().to_json(), exit, Some(&path));
+    let results = results_json(&session.report().to_json(), exit, Some(&path));
     folder::save(
         &path,
         &Contents {

@@ -22,7 +22,7 @@ use seedbed_explain::search::why;
 use seedbed_explain::sweep::{Header, Line, Ran, Seeds, Tally, Until};
 use seedbed_model::file::{self, Scenario};
 use seedbed_programs::{Event, Problem, Record, Records, Tier};
-use seedbed_report::{NarratedReport, Report, run_command, shell_word};
+use seedbed_report::{Report, run_command, shell_word};
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 use seedbed_text::visible;
@@ -77,21 +77,18 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
         .map_or(arguments.seed.or_default(), |(_, worst)| worst.seed);
     crash::watch(SCENARIO_FILE, seed);
     let (session, run) = run(env, &scenario, seed);
-    let mut report = session.narrated_report();
+    let mut report = session.report();
     ensure!(
         run.exit != Exit::Undecided || has_started(&run.record),
         "{}",
         report.ended
     );
     let path = folder::reserve(&parent)?;
-    report.report.scenario = path.join(SCENARIO_FILE).display().to_string();
-    report
-        .report
-        .warnings
-        .extend(file::warnings(&text, &scenario));
+    report.scenario = path.join(SCENARIO_FILE).display().to_string();
+    report.warnings.extend(file::warnings(&text, &scenario));
     if swept.is_none() {
         let idle = idle_nemeses(&report);
-        report.report.warnings.extend(idle);
+        report.warnings.extend(idle);
     }
     program::check_repetition(&mut report, &run.record);
     if tier == Tier::Recorded {
@@ -243,12 +240,7 @@ fn results_json(object: &str, exit: Exit, path: Option<&Path>) -> String {
 }
 
 /// Returns the report of a run, followed by the commands that examine it.
-fn report_text(
-    env: &Environment,
-    report: &NarratedReport,
-    path: &Path,
-    arguments: &Arguments,
-) -> String {
+fn report_text(env: &Environment, report: &Report, path: &Path, arguments: &Arguments) -> String {
     let width = arguments.layout.width.unwrap_or_else(output::width);
     let mut text = if arguments.layout.details {
         report.to_detailed_text(width) + "\n"
@@ -264,19 +256,14 @@ fn report_text(
     if Exit::from(report.status()) == Exit::Undecided {
         add("logs", &path.join(LOGS_FOLDER).display().to_string());
     }
-    if report.operations.ok == 0
-        && report
-            .verdicts
-            .iter()
-            .any(|it| it.check == PROGRAM_ERROR && it.holds == Some(false))
-    {
+    if report.operations.ok == 0 && report.violations().any(|(check, _)| check == PROGRAM_ERROR) {
         add(
             "hint",
             "a node starts in an empty folder, with few variables; --env NAME passes one",
         );
     }
     let is_repeatable = report.execution.is_some_and(|it| it.repeatable);
-    if is_repeatable && report.verdicts.iter().any(|it| it.holds == Some(false)) {
+    if is_repeatable && report.verdicts.iter().any(|it| it.is_violated()) {
         add("shrink", &(command("shrink") + " --out small.toml"));
     }
     add("draw", &(command("draw") + " --out run.svg"));
@@ -287,12 +274,16 @@ fn report_text(
         );
     }
     let has_model = |check: &str| check == "linearizable" || IsolationLevel::find(check).is_some();
-    if let Some(verdict) = report.verdicts.iter().find(|it| has_model(&it.check)) {
+    let mut checks = report
+        .verdicts
+        .iter()
+        .filter_map(|it| it.check.plain_name());
+    if let Some(check) = checks.find(|check| has_model(check)) {
         let history = shell_word(&path.join(HISTORY_FILE).display().to_string());
         let program = env.base.program();
         add(
             "check",
-            &format!("{program} check {history} --guarantee {}", verdict.check),
+            &format!("{program} check {history} --guarantee {check}"),
         );
     }
     text + "\n"

@@ -61,7 +61,7 @@ fn an_outage_longer_than_the_bound_is_told_with_its_fault() {
     );
     let numbers: Vec<u32> = witness.operations.iter().map(|id| id.0).collect();
     assert_eq!(numbers, [1, 2, 3]);
-    assert_eq!(fell.label(), "availability (outage 4 ms)");
+    assert_eq!(fell.id(), "availability (outage 4 ms)");
 }
 
 #[test]

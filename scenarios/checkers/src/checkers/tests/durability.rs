@@ -61,7 +61,7 @@ fn the_level_says_how_many_replicas_may_lack_an_update() {
         assert_eq!(verdict.holds(), Some(holds), "{level:?} {held:?}");
     }
     let fell = at_level(&s, &none, Level::Any);
-    assert_eq!(fell.label(), "durability (level any)");
+    assert_eq!(fell.id(), "durability (level any)");
     let story = &fell.witness().expect("it falls").story;
     let promised = "It should be on at least one replica, but too few have it.";
     assert!(story.iter().any(|line| line == promised), "{story:?}");

@@ -9,7 +9,7 @@ use seedbed_checkers::history::{Function, Operation};
 use seedbed_model::families::Ability;
 use seedbed_model::file::model::{ChangeAction, Routing, Scenario, Step, TimedFault, When};
 use seedbed_model::file::{self, Part};
-use seedbed_report::VerdictReport;
+use seedbed_report::Violation;
 use seedbed_session::changes::{describe_assignments, describe_interception};
 use seedbed_session::{Keep, NodeLabels};
 use seedbed_sim::{Instant, MessageFate, MessageName, MessageSent, NodeId, ScheduledMessage, Span};
@@ -44,11 +44,7 @@ const AT_ONCE: Span = Span::from_micros(1);
 const SHIFTS: [u64; 12] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000];
 
 /// Returns all reasons for the violation, starting with the incorrect reads.
-pub(super) fn explain(
-    scenario: &Scenario,
-    goal: &Goal<'_>,
-    verdict: &VerdictReport,
-) -> Vec<Reason> {
+pub(super) fn explain(scenario: &Scenario, goal: &Goal<'_>, violation: &Violation) -> Vec<Reason> {
     let run = goal.lab.run(scenario, goal.seed, Keep::Messages);
     let operations = run.operations();
     let all = Window::plain(Instant::ZERO, run.now());
@@ -58,7 +54,7 @@ pub(super) fn explain(
         sent: run.messages(),
         labels: run.labels(),
         faults: run.view(all).faults.into_iter().map(|it| it.what).collect(),
-        witness: witness(verdict, &operations),
+        witness: witness(violation, &operations),
         operations: &operations,
     };
     let mut reasons = Vec::new();
@@ -87,8 +83,12 @@ pub(crate) fn delivered_at_once(scenario: &Scenario, messages: &[MessageName]) -
     changed
 }
 
-fn witness<'a>(verdict: &VerdictReport, operations: &'a [Operation]) -> Vec<&'a Operation> {
-    let events: Vec<u64> = verdict.witness.iter().map(|it| it.invoked_event).collect();
+fn witness<'a>(violation: &Violation, operations: &'a [Operation]) -> Vec<&'a Operation> {
+    let events: Vec<u64> = violation
+        .witness
+        .iter()
+        .map(|it| it.invoked_event)
+        .collect();
     let of_witness = |it: &&Operation| events.contains(&it.invoked_by.0);
     operations.iter().filter(of_witness).collect()
 }
@@ -271,7 +271,7 @@ impl Explainer<'_> {
             };
             self.holds(&without).then(|| Reason {
                 about: format!("message {}", index + 1),
-                text: format!("{fate}, {} would hold.", self.goal.asked.label()),
+                text: format!("{fate}, {} would hold.", self.goal.asked),
                 part: Some(Part::Message(index)),
             })
         };
@@ -299,7 +299,7 @@ impl Explainer<'_> {
             let mut text = format!(
                 "Without \"{}\"{others} at {at}, {} would hold",
                 self.faults.get(*flat)?,
-                self.goal.asked.label()
+                self.goal.asked
             );
             let when: Vec<String> = [
                 self.fault_shifted(index, true),
@@ -354,7 +354,7 @@ impl Explainer<'_> {
             if self.holds(&without) {
                 reasons.push(Reason {
                     about,
-                    text: format!("Without {what}, {} would hold.", self.goal.asked.label()),
+                    text: format!("Without {what}, {} would hold.", self.goal.asked),
                     part: None,
                 });
             }
@@ -414,7 +414,7 @@ impl Explainer<'_> {
                     names(&rule.to),
                     self.scenario.network.default.delay,
                     rule.spec.delay,
-                    self.goal.asked.label()
+                    self.goal.asked
                 ),
                 part: Some(Part::Link(index)),
             })
@@ -430,7 +430,7 @@ impl Explainer<'_> {
                 about: format!("node {name}"),
                 text: format!(
                     "With the default {what} for {name}, {} would hold.",
-                    self.goal.asked.label()
+                    self.goal.asked
                 ),
                 part: None,
             })
@@ -441,8 +441,8 @@ impl Explainer<'_> {
     /// Returns a reason for each of the first settings that would make the check hold if it had
     /// another value. Amounts and guesses are left out, because they would upset a shrunk run's timing.
     fn of_the_design(&self) -> Vec<Reason> {
-        let (text, label) = (file::write(self.scenario), self.goal.asked.label());
-        let mut all = designs::proposed(&text, self.scenario, self.goal.asked.check);
+        let (text, label) = (file::write(self.scenario), self.goal.asked);
+        let mut all = designs::proposed(&text, self.scenario, self.goal.asked.name);
         all.extend(designs::declared(&text, self.scenario));
         all.retain(|design| !design.is_amount && !design.is_guess && !design.is_unused);
         let mut reasons: Vec<Reason> = Vec::new();
@@ -491,10 +491,7 @@ impl Explainer<'_> {
             let at = super::times::moment_of(step);
             self.holds(&without).then(|| Reason {
                 about: format!("step {}", index + 1),
-                text: format!(
-                    "Without {what} at {at}, {} would hold.",
-                    self.goal.asked.label()
-                ),
+                text: format!("Without {what} at {at}, {} would hold.", self.goal.asked),
                 part: Some(Part::Step(index)),
             })
         };

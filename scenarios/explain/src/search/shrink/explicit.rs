@@ -42,11 +42,11 @@ pub(super) fn write_down(
     // apply to the new file.
     let changes = std::mem::take(&mut written.scenario.changes);
     let mut found = jumps::first_violating(&written, goal);
-    let mut error = ShrinkError::NotWrittenDown(goal.asked.label());
+    let mut error = ShrinkError::NotWrittenDown(goal.asked);
     if found.is_none() && !changes.is_empty() {
         written.scenario.changes = changes;
         found = jumps::first_violating(&written, goal);
-        error = ShrinkError::NeedsTimedChange(goal.asked.label());
+        error = ShrinkError::NeedsTimedChange(goal.asked);
     }
     let found = found.ok_or_else(|| goal.failure(error))?;
     if is_calm(&found) {
@@ -77,8 +77,12 @@ fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>)
         .collect();
     written.faults = faults(scenario, run);
     let report = run.report();
-    let verdict = verdict_of(&report, &goal.asked.label());
-    let events: Vec<u64> = verdict.witness.iter().map(|it| it.invoked_event).collect();
+    let violation = verdict_of(&report, goal.asked).violation();
+    let events: Vec<u64> = violation
+        .iter()
+        .flat_map(|it| &it.witness)
+        .map(|it| it.invoked_event)
+        .collect();
     let invoked = operations.iter().map(|operation| operation.invoked_by.0);
     let steps = invoked
         .enumerate()

@@ -25,7 +25,7 @@ use seedbed_sim::fault::{Fault, InFlight};
 use seedbed_sim::{NodeId, Span};
 
 use super::explicit::{ExplicitRun, calmed};
-use super::lab::Goal;
+use super::lab::{Goal, is_online};
 use super::times::{closer, moment_of};
 use crate::search::timed::{self, TimedSetting};
 
@@ -113,7 +113,7 @@ fn as_isolation(timed: &TimedFault, scenario: &Scenario) -> Option<TimedFault> {
 
 /// Returns the first subset of the run that violates the check.
 pub(super) fn first_violating(written: &ExplicitRun, goal: &Goal<'_>) -> Option<Scenario> {
-    let parts = parts(written, goal.asked.is_online());
+    let parts = parts(written, is_online(goal.asked));
     let has_rules = goal.lab.keeps_design() && written.by_rule.contains(&true);
     let ways = if has_rules {
         &[Reads::ByRule, Reads::AsTheyWent][..]
@@ -138,7 +138,7 @@ pub(super) fn first_violating(written: &ExplicitRun, goal: &Goal<'_>) -> Option<
     // `frame` holds every part of a candidate except its steps.
     let mut frame = written.scenario.clone();
     let all = std::mem::take(&mut frame.steps);
-    let is_online = goal.asked.is_online();
+    let is_online = is_online(goal.asked);
     let all = (all.as_slice(), written.by_rule.as_slice());
     let make = |index: usize| jumps[index].make(&frame, all, is_online);
     let found = goal.first_of(jumps.len(), &make, false);

@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use seedbed_checkers::checkers::{self, JudgeKind, Terms};
+use seedbed_checkers::checkers::{self, CheckId, JudgeKind};
 use seedbed_model::file::model::Scenario;
-use seedbed_report::{Report, VerdictReport};
+use seedbed_report::{Report, Violation};
 use seedbed_session::{Keep, Session};
 use seedbed_sim::Seed;
 use seedbed_view::view::IncidentKind;
@@ -199,7 +199,7 @@ impl<'a> Lab<'a> {
 pub(super) struct Goal<'a> {
     pub(super) lab: &'a Lab<'a>,
     pub(super) seed: Seed,
-    pub(super) asked: TargetCheck,
+    pub(super) asked: CheckId,
     pub(super) requirements: Requirements,
     /// The number of steps after which a candidate is abandoned.
     pub(super) steps_max: u64,
@@ -231,32 +231,18 @@ impl Requirements {
     }
 }
 
-/// A check and the parameters with which it was requested.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct TargetCheck {
-    pub(super) check: &'static str,
-    pub(super) terms: Terms,
+/// Returns the kinds of the incidents that violate a check. The run must be finished and fully
+/// recorded.
+pub(super) fn incident_kinds(check: CheckId, run: &dyn Session) -> Vec<IncidentKind> {
+    let incidents = run.incidents();
+    let own = incidents.iter().filter(|it| it.guarantees.contains(&check));
+    own.map(|it| it.kind).collect()
 }
 
-impl TargetCheck {
-    /// Returns the label that reports use for the check.
-    pub(super) fn label(&self) -> String {
-        self.terms.label(self.check)
-    }
-
-    /// Returns the kinds of the incidents that violate the check. The run must be finished and
-    /// fully recorded.
-    pub(super) fn incident_kinds(&self, run: &dyn Session) -> Vec<IncidentKind> {
-        let (label, incidents) = (self.label(), run.incidents());
-        let own = incidents.iter().filter(|it| it.guarantees.contains(&label));
-        own.map(|it| it.kind).collect()
-    }
-
-    /// Returns whether the check is evaluated while the run is in progress.
-    pub(super) fn is_online(&self) -> bool {
-        checkers::invariants::includes(self.check)
-            || checkers::find(self.check).is_some_and(|it| matches!(it.kind, JudgeKind::Online(..)))
-    }
+/// Returns whether a check is evaluated while the run is in progress.
+pub(super) fn is_online(check: CheckId) -> bool {
+    checkers::invariants::includes(check.name)
+        || checkers::find(check.name).is_some_and(|it| matches!(it.kind, JudgeKind::Online(..)))
 }
 
 impl<'a> Goal<'a> {
@@ -298,9 +284,10 @@ impl<'a> Goal<'a> {
         self.trial().passes(scenario, false)
     }
 
-    /// Returns the check's verdict on an accepted candidate, even if the search has been stopped.
-    pub(super) fn verdict(&self, scenario: &Scenario) -> VerdictReport {
-        verdict_of(&self.lab.report(scenario, self.seed), &self.asked.label()).clone()
+    /// Returns the check's violation in an accepted candidate, even if the search has been stopped.
+    pub(super) fn violation(&self, scenario: &Scenario) -> Option<Violation> {
+        let report = self.lab.report(scenario, self.seed);
+        verdict_of(&report, self.asked).violation().cloned()
     }
 
     /// Returns whether a scenario violates the check.
@@ -313,7 +300,7 @@ impl<'a> Goal<'a> {
     /// verdict does not hold.
     pub(super) fn holds(&self, scenario: &Scenario) -> bool {
         self.lab.count(1);
-        let holds = |it: &Report| verdict_of(it, &self.asked.label()).holds == Some(true);
+        let holds = |it: &Report| verdict_of(it, self.asked).ruling() == Some(true);
         let passing_run = |it| self.trial().outcome(it, self.seed).filter(holds);
         // A shrunk scenario has no time to spare, so a slower candidate may skip the decisive step.
         let longer = with_time_for_steps(scenario, scenario.steps.len());
@@ -332,9 +319,9 @@ impl<'a> Goal<'a> {
     pub(super) fn share_of_seeds(&self, scenario: &Scenario) -> SeedShare {
         let (tried, violated) = (AtomicU64::new(0), AtomicU64::new(0));
         let run = |trial: Trial<'_>, index: usize| {
-            if let Some(verdict) = trial.verdict(scenario, Seed(index as u64 + 1)) {
+            if let Some(is_violated) = trial.violates_in_the_end(scenario, Seed(index as u64 + 1)) {
                 tried.fetch_add(1, Ordering::Relaxed);
-                violated.fetch_add(u64::from(verdict.holds == Some(false)), Ordering::Relaxed);
+                violated.fetch_add(u64::from(is_violated), Ordering::Relaxed);
             }
             // No index passes, so the executor runs them all.
             false

@@ -72,11 +72,10 @@ mod tell;
 mod times;
 mod trial;
 
-use seedbed_checkers::checkers::{self, CatalogEntry, Terms};
+use seedbed_checkers::checkers::{self, CheckId, Expectation, ExpectedVerdict};
 use seedbed_model::file::Protocols;
-use seedbed_model::file::model::{Expectation, ExpectedVerdict, Scenario};
-use seedbed_ordered::SortSlice;
-use seedbed_report::{Report, VerdictReport, with_settings};
+use seedbed_model::file::model::Scenario;
+use seedbed_report::{Report, VerdictReport, Violation, with_settings};
 use seedbed_session::Keep;
 use seedbed_session::evidence::Evidence;
 use seedbed_sim::Seed;
@@ -88,7 +87,7 @@ pub use lab::{Hands, Lab, OneByOne, Open, Watch};
 pub use tell::ShrunkJson;
 
 pub(super) use explain::delivered_at_once;
-use lab::{Goal, Requirements, TargetCheck};
+use lab::{Goal, Requirements, incident_kinds, is_online};
 use regression::{Test, expecting_a_fix};
 pub(super) use tell::counted;
 
@@ -129,12 +128,10 @@ pub struct Shrunk {
     /// The shrunk scenario. Its steps are explicit, and its first expectation is that the check is
     /// violated or, in a [regression test](Lab::for_regression_test), that it holds.
     pub scenario: Scenario,
-    /// The name of the violated check.
-    pub check: &'static str,
-    /// The parameters with which the check was requested.
-    pub terms: Terms,
-    /// The check's verdict on the shrunk scenario, including its account of the violation.
-    pub verdict: VerdictReport,
+    /// The violated check.
+    pub check: CheckId,
+    /// The check's account of the violation in the shrunk scenario.
+    pub violation: Violation,
     /// The elements that the violation requires, and the changes that would make the check hold.
     pub reasons: Vec<Reason>,
     /// The size of the original run.
@@ -188,14 +185,14 @@ pub enum ShrinkError {
         "the run violates {0}, but not when it is written down step by step: it depends on something that a scenario \
          file can't express"
     )]
-    NotWrittenDown(String),
+    NotWrittenDown(CheckId),
     /// The violation depends on a `[[change]]` that does not apply to the rewritten file, such as
     /// one that edits a workload.
     #[error(
         "the run violates {0}, but not without its `[[change]]` tables, which do not apply once the run is written down step \
          by step; apply settings from the start, and use `[[message]]` for the fates of messages"
     )]
-    NeedsTimedChange(String),
+    NeedsTimedChange(CheckId),
     /// An advised cure does not make a regression test pass.
     #[error("no regression file passes with {options}. With the whole scenario: {reason}")]
     Uncured {
@@ -219,8 +216,8 @@ fn did_you_mean(given: &str) -> String {
 
 /// Makes a shrunk scenario expect the other violations of its run too, so that its file passes.
 fn expecting_its_violations(mut scenario: Scenario, seed: Seed, lab: &Lab<'_>) -> Scenario {
-    for verdict in lab.report(&scenario, seed).unexcused() {
-        super::claims::expect_unasked(&mut scenario, verdict, ExpectedVerdict::Violated);
+    for check in lab.report(&scenario, seed).unexcused() {
+        super::claims::expect_unasked(&mut scenario, check.expecting(ExpectedVerdict::Violated));
     }
     scenario
 }
@@ -252,11 +249,8 @@ pub fn shrink(
             .iter()
             .all(|it| it.check != entry.name)
         {
-            scenario.expectations.push(Expectation {
-                check: entry.name,
-                terms: Terms::default(),
-                verdict: ExpectedVerdict::Holds,
-            });
+            (scenario.expectations)
+                .push(CheckId::plain(entry.name).expecting(ExpectedVerdict::Holds));
         }
     }
     let (report, steps, has_online_finding) = {
@@ -267,17 +261,13 @@ pub fn shrink(
     let asked = choose(&scenario, &report, keep)?;
     // No other checks or bounds are needed from this point on.
     scenario.bounds.clear();
-    scenario.expectations = vec![Expectation {
-        check: asked.check,
-        terms: asked.terms,
-        verdict: ExpectedVerdict::Violated,
-    }];
+    scenario.expectations = vec![asked.expecting(ExpectedVerdict::Violated)];
     retitle(&mut scenario, name, seed, asked);
-    let kind = if asked.is_online() || steps > TRACED_STEPS_MAX {
+    let kind = if is_online(asked) || steps > TRACED_STEPS_MAX {
         None
     } else {
         let run = lab.run_unless_ended(&scenario, seed, Keep::Everything)?;
-        asked.incident_kinds(run.as_ref()).first().copied()
+        incident_kinds(asked, run.as_ref()).first().copied()
     };
     let is_file = files::is_expressible(&scenario);
     let mut goal = Goal {
@@ -286,7 +276,7 @@ pub fn shrink(
         asked,
         requirements: Requirements { is_file, kind },
         steps_max: lab::steps_max(steps),
-        stops_at_first_finding: asked.is_online() && has_online_finding,
+        stops_at_first_finding: is_online(asked) && has_online_finding,
     };
     let test = Test {
         asked,
@@ -302,17 +292,19 @@ pub fn shrink(
         (Ok(found), Some(_)) => Found {
             scenario: test
                 .loosen(&found.scenario)
-                .ok_or(ShrinkError::NotWrittenDown(asked.label()))?,
+                .ok_or(ShrinkError::NotWrittenDown(asked))?,
             ..found
         },
         (Err(_), Some([_, ..])) => whole(&scenario, &report, &test)?,
         (found, _) => found?,
     };
-    let verdict = goal.verdict(&smallest);
+    let violation = goal
+        .violation(&smallest)
+        .ok_or(ShrinkError::NotWrittenDown(asked))?;
     let lost_kind = kind.filter(|kind| {
         goal.requirements.kind.is_none() && {
             let run = lab.run(&smallest, seed, Keep::Everything);
-            !asked.incident_kinds(run.as_ref()).contains(kind)
+            !incident_kinds(asked, run.as_ref()).contains(kind)
         }
     });
     // Each of these takes many runs, which only a small scenario can afford.
@@ -321,7 +313,7 @@ pub fn shrink(
     } else {
         (
             goal.is_sturdily_violated(&smallest),
-            explain::explain(&smallest, &goal, &verdict),
+            explain::explain(&smallest, &goal, &violation),
             goal.share_of_seeds(&smallest),
         )
     };
@@ -335,9 +327,8 @@ pub fn shrink(
         },
         cures: lab.cures.map(<[_]>::to_vec),
         is_whole,
-        check: asked.check,
-        terms: asked.terms,
-        verdict,
+        check: asked,
+        violation,
         reasons,
         before,
         runs,
@@ -365,10 +356,10 @@ struct Found {
 fn search_confirmed(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError> {
     loop {
         let found = search(scenario, goal)?;
-        if goal.verdict(&found.scenario).holds == Some(false) {
+        if goal.violation(&found.scenario).is_some() {
             return Ok(found);
         } else if !goal.stops_at_first_finding {
-            return Err(goal.failure(ShrinkError::NotWrittenDown(goal.asked.label())));
+            return Err(goal.failure(ShrinkError::NotWrittenDown(goal.asked)));
         }
         // The checker withdrew the finding at which the candidate's run was stopped.
         goal.stops_at_first_finding = false;
@@ -382,7 +373,7 @@ fn whole(scenario: &Scenario, report: &Report, test: &Test<'_>) -> Result<Found,
         let options = with_settings(String::new(), cure).trim_start().to_owned();
         return Err(ShrinkError::Uncured { options, reason });
     } else if !test.works(scenario) {
-        return Err(ShrinkError::NotWrittenDown(test.asked.label()));
+        return Err(ShrinkError::NotWrittenDown(test.asked));
     }
     let counts = report.operations;
     Ok(Found {
@@ -417,7 +408,7 @@ fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError
     let is_least = !goal.is_over();
     if files::is_expressible(scenario) {
         smallest = files::reread(&smallest)
-            .ok_or_else(|| goal.failure(ShrinkError::NotWrittenDown(goal.asked.label())))?;
+            .ok_or_else(|| goal.failure(ShrinkError::NotWrittenDown(goal.asked)))?;
     }
     Ok(Found {
         scenario: smallest,
@@ -427,11 +418,8 @@ fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError
     })
 }
 
-/// Returns the report's verdict for the check with the given label.
-fn verdict_of<'a>(report: &'a Report, label: &str) -> &'a VerdictReport {
-    let mut verdicts = report.verdicts.iter();
-    let verdict = verdicts.find(|verdict| verdict.check == label);
-    verdict.expect("a report has a verdict of each check that was asked for")
+fn verdict_of(report: &Report, check: CheckId) -> &VerdictReport {
+    (report.verdict(check)).expect("a report has a verdict of each check that was asked for")
 }
 
 /// Chooses the check whose violation is to be preserved.
@@ -439,44 +427,25 @@ fn choose(
     scenario: &Scenario,
     report: &Report,
     keep: Option<&str>,
-) -> Result<TargetCheck, ShrinkError> {
-    let plain = |entry: &CatalogEntry| TargetCheck {
-        check: entry.name,
-        terms: Terms::default(),
-    };
+) -> Result<CheckId, ShrinkError> {
     let standing = checkers::all().filter(|entry| entry.is_standing());
-    let expected = scenario.expectations.iter().map(|it| TargetCheck {
-        check: it.check,
-        terms: it.terms,
-    });
     // A family may run other checks by default, and omit some of the standing ones.
-    let internal = scenario
-        .family()
-        .own_invariants()
-        .into_iter()
-        .chain([checkers::invariants::NO_PANIC]);
-    let all = internal
-        .map(|check| TargetCheck {
-            check,
-            terms: Terms::default(),
-        })
-        .chain(standing.map(plain))
-        .chain(expected)
-        .chain(checkers::all().map(plain));
-    let violated = |asked: &TargetCheck| {
-        let label = asked.label();
-        let mut verdicts = report.verdicts.iter();
-        verdicts.any(|it| it.check == label && it.holds == Some(false))
+    let unasked = (scenario.family().own_invariants().into_iter())
+        .chain([checkers::invariants::NO_PANIC])
+        .chain(standing.map(|entry| entry.name));
+    let all = (unasked.map(CheckId::plain))
+        .chain(scenario.expectations.iter().map(Expectation::id))
+        .chain(checkers::all().map(|entry| CheckId::plain(entry.name)));
+    let is_violated = |check: &CheckId| {
+        report
+            .verdict(*check)
+            .is_some_and(VerdictReport::is_violated)
     };
-    let is_wanted = |asked: &TargetCheck| keep.is_none_or(|name| name == asked.check);
-    let mut violated: Vec<TargetCheck> = all.filter(|it| is_wanted(it) && violated(it)).collect();
-    // The sort is stable, and puts the checks that the scenario expected to hold first.
-    violated.order_by_key(|asked| {
-        let expected = format!("{} holds", asked.label());
-        let mut expectations = report.expectations.iter();
-        !expectations.any(|it| it.met == Some(false) && it.expect == expected)
-    });
-    let first = violated.first().copied();
+    let is_wanted = |check: &CheckId| keep.is_none_or(|name| name == check.name);
+    let violated = all.filter(is_wanted).filter(is_violated);
+    // The first of the checks that the scenario expected to hold is preferred.
+    let first = violated
+        .min_by_key(|check| scenario.expectation_of(*check) != Some(ExpectedVerdict::Holds));
     first.ok_or_else(|| {
         ShrinkError::Holds(match keep {
             Some(name) => format!("{name} is not violated in this run"),
@@ -495,18 +464,11 @@ fn size(scenario: &Scenario) -> Size {
 }
 
 /// Gives the shrunk scenario a new title. Its expectation has already been set.
-fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: TargetCheck) {
-    let (label, name) = (asked.label(), visible::line(name));
-    scenario.title = format!("A test of {label}, shrunk from {name}, seed {}", seed.0);
+fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: CheckId) {
+    let name = visible::line(name);
+    scenario.title = format!("A test of {asked}, shrunk from {name}, seed {}", seed.0);
     scenario.chapter.clear();
     scenario.teaches.clear();
     scenario.try_next.clear();
     scenario.suggestions.clear();
-}
-
-impl Shrunk {
-    /// Returns the label that reports use for the violated check.
-    pub fn label(&self) -> String {
-        self.terms.label(self.check)
-    }
 }

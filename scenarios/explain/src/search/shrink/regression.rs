@@ -3,12 +3,12 @@
 //! A smallest scenario has no time to spare, and its reads name their replicas. A fix that waits
 //! longer or reads elsewhere could not act in it, so the test gets that time and freedom back.
 
+use seedbed_checkers::checkers::{CheckId, ExpectedVerdict};
 use seedbed_checkers::history::Function;
-use seedbed_model::file::model::{ExpectedVerdict, Scenario};
+use seedbed_model::file::model::Scenario;
 use seedbed_model::file::{Protocols, edit, write};
 use seedbed_report::Report;
 
-use super::lab::TargetCheck;
 use super::{files, verdict_of};
 
 /// The most client timeouts by which a test is extended.
@@ -16,7 +16,7 @@ const TIMEOUTS_MAX: usize = 10;
 
 /// The conditions of a regression test.
 pub(super) struct Test<'a> {
-    pub(super) asked: TargetCheck,
+    pub(super) asked: CheckId,
     /// The assignments of each cure that must make it pass.
     pub(super) cures: &'a [Vec<String>],
     /// Runs a scenario to its end, unless the search has been stopped.
@@ -40,8 +40,7 @@ impl Test<'_> {
     pub(super) fn works(&self, scenario: &Scenario) -> bool {
         // Only a program can build a scenario that no file expresses, and it has no cures.
         let saved = files::reread(scenario).unwrap_or_else(|| scenario.clone());
-        let violates =
-            |report: Report| verdict_of(&report, &self.asked.label()).holds == Some(false);
+        let violates = |report: Report| verdict_of(&report, self.asked).is_violated();
         (self.run)(&saved).is_some_and(violates) && self.first_failing_cure(scenario).is_none()
     }
 

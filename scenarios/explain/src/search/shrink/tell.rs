@@ -86,8 +86,8 @@ impl Shrunk {
     }
 
     fn to_toml_from(&self, origin: &str) -> String {
-        let mut head = vec![format!("{}.", self.verdict.summary), String::new()];
-        head.extend(self.verdict.story.iter().map(|line| format!("  {line}")));
+        let mut head = vec![format!("{}.", self.violation.summary), String::new()];
+        head.extend(self.violation.story.iter().map(|line| format!("  {line}")));
         head.push(String::new());
         head.push(format!("{origin}: {}.", self.in_numbers()));
         head.extend(self.different_kind());
@@ -108,11 +108,10 @@ impl Shrunk {
         let mut line = |text: &str| writeln!(out, "{text}").expect("a string takes all");
         line(&format!(
             "{} is violated: {}.",
-            self.label(),
-            self.verdict.summary
+            self.check, self.violation.summary
         ));
         line("");
-        for told in &self.verdict.story {
+        for told in &self.violation.story {
             line(&format!("  {told}"));
         }
         line("");
@@ -145,15 +144,15 @@ impl Shrunk {
             schema: SCHEMA,
             scenario: &self.name,
             seed: self.seed.0,
-            check: self.label(),
+            check: self.check.to_string(),
             before: self.before,
             after: self.after,
             runs: self.runs,
             any_seed: self.falls_under_any_seed,
             sturdy: self.is_sturdy,
             least: self.is_least,
-            summary: &self.verdict.summary,
-            story: &self.verdict.story,
+            summary: &self.violation.summary,
+            story: &self.violation.story,
             reasons: &self.reasons,
             toml: self.to_toml(),
         };

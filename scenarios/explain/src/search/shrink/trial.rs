@@ -2,15 +2,16 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::Function;
 use seedbed_model::file::model::{Client, Routing, Scenario, Step, When};
-use seedbed_report::{Report, VerdictReport};
+use seedbed_report::Report;
 use seedbed_session::evidence::Evidence;
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{NodeId, Seed, Span};
 use seedbed_view::view::{IncidentKind, Window};
 
-use super::lab::{Open, Requirements, TargetCheck, Watch};
+use super::lab::{Open, Requirements, Watch, incident_kinds};
 use super::regression::Test;
 use super::{files, verdict_of};
 
@@ -36,7 +37,7 @@ pub(super) struct Trial<'a> {
     pub(super) cures: &'a [Vec<String>],
     pub(super) watch: &'a dyn Watch,
     pub(super) seed: Seed,
-    pub(super) asked: TargetCheck,
+    pub(super) asked: CheckId,
     pub(super) requirements: Requirements,
     pub(super) steps_max: u64,
     pub(super) stops_at_first_finding: bool,
@@ -73,7 +74,7 @@ impl Trial<'_> {
         self.open(scenario, self.seed, Keep::Everything)
             .is_some_and(|mut run| {
                 self.advance(run.as_mut(), &|_| false).is_some()
-                    && self.asked.incident_kinds(run.as_ref()).contains(&kind)
+                    && incident_kinds(self.asked, run.as_ref()).contains(&kind)
             })
     }
 
@@ -97,10 +98,10 @@ impl Trial<'_> {
         self.open(scenario, seed, Keep::Digest)
     }
 
-    /// Runs a candidate to completion, and returns the check's verdict. Returns `None` if the run
-    /// was stopped or abandoned.
-    pub(super) fn verdict(&self, scenario: &Scenario, seed: Seed) -> Option<VerdictReport> {
-        Some(verdict_of(&self.outcome(scenario, seed)?, &self.asked.label()).clone())
+    /// Runs a candidate to completion, and returns whether it violates the check. Returns `None` if
+    /// the run was stopped or abandoned.
+    pub(super) fn violates_in_the_end(&self, scenario: &Scenario, seed: Seed) -> Option<bool> {
+        Some(verdict_of(&self.outcome(scenario, seed)?, self.asked).is_violated())
     }
 
     pub(super) fn outcome(&self, scenario: &Scenario, seed: Seed) -> Option<Report> {
@@ -113,13 +114,10 @@ impl Trial<'_> {
     /// abandoned before that was known.
     pub(super) fn violates(&self, scenario: &Scenario, seed: Seed) -> Option<bool> {
         if !self.stops_at_first_finding {
-            return Some(self.verdict(scenario, seed)?.holds == Some(false));
+            return self.violates_in_the_end(scenario, seed);
         }
         let mut run = self.start(scenario, seed)?;
-        let falls = |run: &dyn Session| {
-            let outcome = run.outcome();
-            verdict_of(&outcome, &self.asked.label()).holds == Some(false)
-        };
+        let falls = |run: &dyn Session| verdict_of(&run.outcome(), self.asked).is_violated();
         let finding_count = |run: &dyn Session| run.evidence().map(Evidence::finding_count);
         loop {
             let before = finding_count(run.as_ref());
@@ -132,7 +130,7 @@ impl Trial<'_> {
             let anomalies = run.view(Window::plain(run.now(), run.now())).anomalies;
             if anomalies
                 .iter()
-                .any(|anomaly| anomaly.guarantee == self.asked.check)
+                .any(|anomaly| anomaly.guarantee == self.asked.name)
             {
                 return Some(true);
             }

@@ -185,8 +185,8 @@ impl Narrative<'_> {
         self.step_reply(request);
         let reply = run.reply(request);
         let mut guarantees = self.incident.guarantees.iter();
-        let guarantee = guarantees.find(|it| it.starts_with("availability"));
-        let guarantee = guarantee.map_or("", String::as_str);
+        let guarantee = guarantees.find(|it| it.name.starts_with("availability"));
+        let guarantee = guarantee.map_or("", |check| check.name);
         let (outage, selection) = outages_for(&run.history, guarantee, Span::from_millis(100))
             .into_iter()
             .find(|(outage, selection)| {

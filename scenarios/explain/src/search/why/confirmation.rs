@@ -228,7 +228,10 @@ impl Confirmation<'_, '_> {
         self.diagnosis.cure_effect = format!("{title}In a rerun, {result}. {remarks}");
         self.diagnosis.cure.clone_from(&first.design.set);
         let others = others.iter();
-        let others = others.map(|cure| OtherCure::new(cure.design.set.clone(), cure.cost.clone()));
+        let others = others.map(|cure| OtherCure {
+            cure: cure.design.set.clone(),
+            cost: cure.cost.clone(),
+        });
         self.diagnosis.other_cures = others.collect();
         let sentence = shown(&first.design.condition(), &result);
         self.sentences.push(Some(format!("{sentence} {remarks}")));
@@ -282,8 +285,7 @@ impl Confirmation<'_, '_> {
 }
 
 pub(super) fn loses_data(report: &Report) -> bool {
-    let mut verdicts = report.verdicts.iter();
-    verdicts.any(|it| it.holds == Some(false) && LOSS_CHECKS.contains(&it.name()))
+    (report.violations()).any(|(check, _)| LOSS_CHECKS.contains(&check.name))
 }
 
 fn shown(condition: &str, result: &str) -> String {

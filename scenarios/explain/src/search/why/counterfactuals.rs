@@ -67,8 +67,11 @@ pub fn confirm(
     };
     let mut suggested = designs::suggested(scenario);
     if suggested.is_empty() {
-        let check = incident.guarantees.first().map_or("", String::as_str);
-        suggested = designs::proposed(variant.text(), scenario, check);
+        let check = incident
+            .guarantees
+            .first()
+            .map_or_else(String::new, ToString::to_string);
+        suggested = designs::proposed(variant.text(), scenario, &check);
     }
     let suggested = suggested.into_iter().filter_map(|design| {
         let changed = variant.with_settings(&design.set).ok()?;

@@ -10,9 +10,10 @@
 //! against luck.
 
 use seedbed_checkers::checkers;
+use seedbed_checkers::checkers::{CheckId, Expectation, ExpectedVerdict};
 use seedbed_checkers::history::History;
 use seedbed_model::catalog;
-use seedbed_model::file::model::{Expectation, ExpectedVerdict, Scenario};
+use seedbed_model::file::model::Scenario;
 use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_report::{Conclusion, Report};
 use seedbed_session::Session;
@@ -121,11 +122,7 @@ pub(super) fn search(
     let violated = violated.filter(|verdict| verdict.holds() == Some(false));
     let failed = violated
         .filter(|verdict| checkers::find(verdict.check).is_some_and(|it| !it.is_standing()))
-        .map(|verdict| Expectation {
-            check: verdict.check,
-            terms: verdict.terms,
-            verdict: ExpectedVerdict::Holds,
-        });
+        .map(|verdict| verdict.id().expecting(ExpectedVerdict::Holds));
     let mut search = Search {
         narrative,
         subject,
@@ -139,14 +136,18 @@ pub(super) fn search(
     };
     search.try_all(subject.suggestions.clone());
     if search.goes_on() {
-        let check = narrative.incident.guarantees.first();
-        let proposed = designs::proposed(text, scenario, check.map_or("", |it| it));
+        let check = narrative
+            .incident
+            .guarantees
+            .first()
+            .map(CheckId::to_string);
+        let proposed = designs::proposed(text, scenario, check.as_deref().unwrap_or_default());
         search.try_all(proposed.clone());
         // A proposal can trade one harm for another, as a redelivery does a loss for a duplicate.
         for harm in std::mem::take(&mut search.side_effects) {
             let remedies = designs::proposed(text, scenario, &harm);
             let both = (proposed.iter()).flat_map(|one| remedies.iter().map(|it| one.and(it)));
-            if search.goes_on() && Some(&harm) != check {
+            if search.goes_on() && Some(&harm) != check.as_ref() {
                 search.try_all(both.take(PAIRS_MAX).collect());
             }
         }
@@ -247,9 +248,7 @@ impl Search<'_, '_> {
             return Err(None);
         }
         self.tried.push(changed.clone());
-        let is_failed = |own: &Expectation| {
-            (self.failed.iter()).any(|it| (it.check, it.terms) == (own.check, own.terms))
-        };
+        let is_failed = |own: &Expectation| self.failed.iter().any(|it| it.id() == own.id());
         changed.expectations.retain(|own| !is_failed(own));
         changed.expectations.extend(&self.failed);
 
@@ -283,20 +282,15 @@ impl Search<'_, '_> {
 
     /// Returns whether a rerun has tested a check that failed, and leaves none of them in doubt.
     fn is_shown_by(&self, rerun: &Rerun) -> bool {
-        let verdicts = self.original.verdicts.iter();
-        let failed = Vec::from_iter(
-            verdicts
-                .filter(|it| it.holds == Some(false))
-                .map(|it| &it.check),
-        );
-        let mut doubts = rerun.outcome.verdicts.iter().filter(|it| it.undecided);
-        !doubts.any(|doubt| failed.contains(&&doubt.check))
-            && (failed.is_empty() || failed.iter().any(|check| rerun.keeps_check(check)))
+        let failed = Vec::from_iter(self.original.violations().map(|(check, _)| check));
+        let mut doubts = rerun.outcome.verdicts.iter().filter(|it| it.is_undecided());
+        !doubts.any(|doubt| failed.contains(&doubt.check))
+            && (failed.is_empty() || failed.iter().any(|check| rerun.keeps_check(*check)))
     }
 
     fn progress(&self, report: &Report) -> Option<Progress> {
         let violations = |report: &Report| {
-            let counts = report.verdicts.iter().map(|verdict| verdict.violations);
+            let counts = report.violations().map(|(_, violation)| violation.count);
             (report.check_counts().violated, counts.sum::<u64>())
         };
         let (before, after) = (violations(&self.original), violations(report));
@@ -339,9 +333,7 @@ impl Search<'_, '_> {
     }
 
     fn note_side_effects(&mut self, report: &Report) {
-        let violated = report.verdicts.iter().filter(|it| it.holds == Some(false));
-        self.side_effects
-            .extend(violated.map(|it| it.check.clone()));
+        (self.side_effects).extend(report.violations().map(|(check, _)| check.to_string()));
     }
 
     /// Returns whether a design does its work when nothing fails. A limit can be so tight that it

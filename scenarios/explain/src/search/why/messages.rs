@@ -27,7 +27,7 @@ impl<'a> Narrative<'a> {
             .incident
             .guarantees
             .iter()
-            .any(|it| it == PROGRAM_ERROR)
+            .any(|it| *it == PROGRAM_ERROR)
         {
             self.fatal_input(harness);
         } else if harness.has_servers() {

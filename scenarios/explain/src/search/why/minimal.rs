@@ -1,6 +1,7 @@
 //! The part of an explanation that shows the shrunk run.
 
-use seedbed_session::{Session, checker_name};
+use seedbed_checkers::checkers::CheckId;
+use seedbed_session::Session;
 use seedbed_sim::Seed;
 use seedbed_view::view::{ExplanationView, IncidentKind, IncidentView};
 
@@ -56,19 +57,11 @@ pub fn minimise(
     };
     let mut scenario = variant.scenario().clone();
     // The scenario may also have expectations for the same checker with different parameters.
-    scenario
-        .expectations
-        .retain(|it| it.terms.label(it.check) == guarantee);
+    scenario.expectations.retain(|it| it.id() == guarantee);
     let open = |scenario, seed, keep| seedbed_session::open("shrunk", scenario, seed, keep);
     let lab = Lab::new(&open, &OneByOne).watched_by(&budget);
     let program = variant.protocols().program();
-    let lines = match shrink(
-        "this run",
-        &scenario,
-        seed,
-        Some(checker_name(&guarantee)),
-        &lab,
-    ) {
+    let lines = match shrink("this run", &scenario, seed, Some(guarantee.name), &lab) {
         Ok(shrunk) => describe(&shrunk, program),
         Err(ShrinkError::Ended) if lab.runs() < budget.runs_max => Vec::new(),
         Err(ShrinkError::Ended) => vec![format!(
@@ -81,8 +74,8 @@ pub fn minimise(
 
 /// Returns the guarantee that the incident violates. If there is none, uses the guarantee of
 /// another incident involving the same operation or, failing that, of a lost write.
-fn guarantee(finished: &dyn Session, incident: &IncidentView) -> Option<String> {
-    incident.guarantees.first().cloned().or_else(|| {
+fn guarantee(finished: &dyn Session, incident: &IncidentView) -> Option<CheckId> {
+    incident.guarantees.first().copied().or_else(|| {
         let incidents = finished.incidents();
         let same_operation = incidents
             .iter()
@@ -92,7 +85,7 @@ fn guarantee(finished: &dyn Session, incident: &IncidentView) -> Option<String> 
             .filter(|it| it.kind == IncidentKind::LostWrite);
         same_operation
             .chain(losses)
-            .find_map(|it| it.guarantees.first().cloned())
+            .find_map(|it| it.guarantees.first().copied())
     })
 }
 
@@ -105,13 +98,13 @@ fn describe(shrunk: &Shrunk, program: &str) -> Vec<String> {
     let mut lines = vec![
         format!(
             "The smallest run found{extent} that violates {} has {}. This run has {}.",
-            shrunk.label(), size(shrunk.after), size(shrunk.before)
+            shrunk.check, size(shrunk.after), size(shrunk.before)
         ),
         "It is a separate run: the names, keys and times below are its own, and its cause may differ.".to_owned(),
     ];
     lines.extend(
         shrunk
-            .verdict
+            .violation
             .story
             .iter()
             .map(|line| with_colon(line.trim())),

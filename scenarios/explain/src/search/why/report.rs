@@ -1,9 +1,9 @@
 //! The causes of a run's incidents, for its report.
 
-use seedbed_checkers::checkers::{self, Terms};
-use seedbed_model::file::model::{Expectation, ExpectedVerdict, Scenario};
+use seedbed_checkers::checkers::{self, Expectation, ExpectedVerdict, Terms};
+use seedbed_model::file::model::Scenario;
 use seedbed_model::file::{self, Protocols};
-use seedbed_report::{Diagnosis, NarratedReport, RUNS_TO_ITS_END, Report};
+use seedbed_report::{Diagnosis, Report};
 use seedbed_session::evidence::Recording;
 use seedbed_session::{Keep, NO_SELF_STOP, Session};
 use seedbed_sim::{Seed, Span};
@@ -26,7 +26,7 @@ const PROGRAM_EVENTS_MAX: u64 = 10 * EVENTS_MAX;
 const ROWS_MAX: usize = 2_000_000;
 const PARAGRAPHS_MAX: usize = 3;
 
-/// Returns the paragraphs for the [`cause`](seedbed_report::NarratedReport::cause) of a report. They
+/// Returns the paragraphs for the [`cause`](seedbed_report::Report::cause) of a report. They
 /// present the findings of [`trace`](super::trace) for the first incident of each kind, without
 /// repetition, and corrected by reruns. If the report has no anomaly, no work is done and no
 /// paragraphs are returned.
@@ -53,7 +53,7 @@ pub fn causes(
 /// Adds the [`causes`] to a report, and the cures that its short text shows. Harm that leaves a check
 /// undecided is explained as the violation that it would be if the file expected the check to hold.
 pub fn explain(
-    report: &mut NarratedReport,
+    report: &mut Report,
     scenario: &Scenario,
     open: &dyn Fn() -> Box<dyn Session>,
     lab_command: &str,
@@ -65,15 +65,14 @@ pub fn explain(
 /// where that text overrides a setting.
 #[doc(hidden)]
 pub fn explain_file(
-    report: &mut NarratedReport,
+    report: &mut Report,
     scenario: &Scenario,
     text: Option<&str>,
     open: &dyn Fn() -> Box<dyn Session>,
     lab_command: &str,
 ) {
     // A run that was stopped without a violation has nothing to explain, and would be slow to repeat.
-    let is_stopped = (report.expectations.iter()).any(|fact| fact.expect == RUNS_TO_ITS_END);
-    if is_stopped && report.check_counts().violated == 0 {
+    if report.abort().is_some() && report.check_counts().violated == 0 {
         return;
     }
     let file = File {
@@ -81,8 +80,12 @@ pub fn explain_file(
         scenario,
         text,
     };
-    let doubts = report.verdicts.iter().filter(|verdict| verdict.undecided);
-    let doubts = Vec::from_iter(doubts.filter_map(|doubt| expectation_for(doubt.name(), report)));
+    let doubts = report
+        .verdicts
+        .iter()
+        .filter(|verdict| verdict.is_undecided());
+    let doubts =
+        Vec::from_iter(doubts.filter_map(|doubt| expectation_for(doubt.check.name, report)));
     let is_program = scenario.cluster.protocol.needs_program();
     (report.cause, report.diagnoses) = if doubts.is_empty() || has_anomaly(report) || is_program {
         diagnose(report, scenario, &file, open, lab_command)

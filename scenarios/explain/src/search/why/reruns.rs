@@ -4,10 +4,10 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 use seedbed_checkers::checkers::dataflow::RECOVERY;
-use seedbed_checkers::checkers::{Coverage, NullRead};
+use seedbed_checkers::checkers::{CheckId, Coverage, NullRead};
 use seedbed_checkers::history::History;
 use seedbed_model::file::model::Scenario;
-use seedbed_report::Report;
+use seedbed_report::{CheckResult, Report};
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{Seed, Span};
 use seedbed_view::view::IncidentView;
@@ -269,34 +269,31 @@ impl Rerun {
 
     /// Returns whether all guarantees that an incident violated hold in this run.
     pub(super) fn keeps(&self, incident: &IncidentView) -> bool {
-        (incident.guarantees.iter()).all(|check| self.keeps_check(check))
+        (incident.guarantees.iter()).all(|check| self.keeps_check(*check))
     }
 
-    /// Returns whether the guarantee with this label holds in this run.
-    pub(super) fn keeps_check(&self, check: &str) -> bool {
-        // A family omits a check that has nothing to look at.
-        let mut own = self.outcome.verdicts.iter().filter(|it| it.check == check);
-        // A design can prevent harm by refusing the only request that would have tested the check.
-        let was_refused = |check| {
-            !self.outcome.faults.is_empty()
-                && Coverage::of(&self.history, NullRead::Initial).was_refused(check)
-        };
-        // Without a trigger, there is nothing to recover from.
-        own.all(|it| {
-            it.outcome() == Some(true)
-                || it.holds == Some(true) && was_refused(it.name())
-                || it.check == RECOVERY && it.holds.is_none() && !it.undecided
-        })
+    /// Returns whether a guarantee holds in this run.
+    pub(super) fn keeps_check(&self, check: CheckId) -> bool {
+        match self.outcome.verdict(check).map(|verdict| &verdict.result) {
+            // A family omits a check that has nothing to look at.
+            None | Some(CheckResult::Holds { .. }) => true,
+            // A design can prevent harm by refusing the only request that would have tested the check.
+            Some(CheckResult::Untested(_)) => {
+                !self.outcome.faults.is_empty()
+                    && Coverage::of(&self.history, NullRead::Initial).was_refused(check.name)
+            }
+            // Without a trigger, there is nothing to recover from.
+            Some(CheckResult::NotChecked(_)) => check == RECOVERY,
+            Some(CheckResult::Undecided(_) | CheckResult::Violated(_)) => false,
+        }
     }
 }
 
 fn violates(report: &Report, incident: &IncidentView) -> bool {
-    let mut verdicts = report.verdicts.iter();
-    verdicts.any(|it| it.holds == Some(false) && incident.guarantees.contains(&it.check))
+    (report.violations()).any(|(check, _)| incident.guarantees.contains(&check))
 }
 
 /// Returns whether a run has anything to explain.
 pub(super) fn has_anomaly(report: &Report) -> bool {
-    report.verdicts.iter().any(|it| it.holds == Some(false))
-        || report.failovers.iter().any(|it| it.lost > 0)
+    report.violations().next().is_some() || report.failovers.iter().any(|it| it.lost > 0)
 }

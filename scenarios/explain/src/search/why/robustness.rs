@@ -4,9 +4,10 @@
 //! between other steps, or on another node. A cure is therefore run again with its faults at each
 //! step of the affected request, on equivalent nodes, and at other seeds.
 
+use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::Operation;
 use seedbed_model::file::model::{Scenario, leaves_wrong_bytes};
-use seedbed_report::Report;
+use seedbed_report::{Report, VerdictReport};
 use seedbed_session::Keep;
 use seedbed_session::evidence::Recording;
 use seedbed_sim::{DiskFaultKind, Fault, Instant, NodeId, Seed, Span, Syncs};
@@ -72,12 +73,11 @@ fn has_destructive_disk(design: &Scenario, seed: Seed) -> bool {
 /// Returns whether a run shows harm that the cure's `own` run does not. A check that merely has
 /// nothing to test is no harm, because an earlier fault can prevent a request.
 fn does_new_harm(own: &Report, report: &Report) -> bool {
-    let was_undecided = |check: &str| {
-        (own.verdicts.iter()).any(|verdict| verdict.check == check && verdict.undecided)
-    };
+    let was_undecided =
+        |check: CheckId| own.verdict(check).is_some_and(VerdictReport::is_undecided);
     let loses_writes = |report: &Report| report.failovers.iter().any(|it| it.lost > 0);
     let mut verdicts = report.verdicts.iter();
-    verdicts.any(|it| it.holds == Some(false) || it.undecided && !was_undecided(&it.check))
+    verdicts.any(|it| it.is_violated() || it.is_undecided() && !was_undecided(it.check))
         || loses_writes(report) && !loses_writes(own)
 }
 

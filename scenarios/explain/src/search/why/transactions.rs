@@ -7,7 +7,6 @@ use seedbed_checkers::checkers::{Budget, Order};
 use seedbed_checkers::history::{History, Operation, OperationId};
 use seedbed_model::families::checks::Mechanism;
 use seedbed_model::trace::What;
-use seedbed_session::checker_name;
 use seedbed_sim::{ClockConfig, Instant};
 use seedbed_text::words::list;
 use seedbed_view::view::IncidentView;
@@ -212,7 +211,7 @@ pub(super) fn check_level(
     incident: &IncidentView,
     history: &History,
 ) -> Option<(IsolationLevel, IsolationReport)> {
-    let level = IsolationLevel::find(checker_name(incident.guarantees.first()?))?;
+    let level = IsolationLevel::find(incident.guarantees.first()?.name)?;
     let transactions = Transactions::of(history).ok()?;
     Some((
         level,

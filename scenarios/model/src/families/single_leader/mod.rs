@@ -9,6 +9,7 @@ mod retention;
 mod unused;
 mod upstream;
 
+use seedbed_checkers::checkers::{Expectation, ExpectedVerdict};
 use seedbed_sim::{NodeId, Span};
 use seedbed_single_leader::extended::{MESSAGE_KINDS, NOTE_KINDS};
 use seedbed_single_leader::{Election, Extensions, Reads, SETTINGS, Wait};
@@ -26,7 +27,7 @@ use super::{
 use crate::file::PHI_MAX;
 use crate::file::cluster::Members;
 use crate::file::fields::{Form, Meanings, Pass, fields, form, meanings};
-use crate::file::model::{Expectation, ExpectedVerdict, Scenario};
+use crate::file::model::Scenario;
 use crate::file::near::quoted;
 use crate::file::reader::Table;
 

@@ -1,7 +1,7 @@
 //! Checks that a written scenario reads back unchanged and looks hand-written.
 
 use proptest::prelude::*;
-use seedbed_checkers::checkers::{self, Level, Model, Term, Terms};
+use seedbed_checkers::checkers::{self, Expectation, ExpectedVerdict, Level, Model, Term, Terms};
 use seedbed_checkers::history::Function;
 use seedbed_sim::{
     Barrier, ClockConfig, Direction, Distribution, Fault, Impairments, InFlight, Instant, Kind,

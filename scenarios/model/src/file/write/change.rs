@@ -1,13 +1,14 @@
 //! Writes `[[change]]` tables, and single tables to append to an existing file.
 
 use seedbed_checkers::bounds::Bound;
+use seedbed_checkers::checkers::Expectation;
 
 use super::Writer;
 use super::text::Table;
 use crate::file::bound::bound_fields;
 use crate::file::change::change_fields;
 use crate::file::expect::check_fields;
-use crate::file::model::{Expectation, Scenario, TimedChange, TimedFault};
+use crate::file::model::{Scenario, TimedChange, TimedFault};
 
 /// Returns the table for a change to the nodes of `scenario`.
 pub fn change_table(scenario: &Scenario, change: &TimedChange) -> Table {

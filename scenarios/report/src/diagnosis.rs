@@ -1,0 +1,39 @@
+//! The causes of a run's incidents, and their cures.
+
+use seedbed_checkers::checkers::CheckId;
+use serde::Serialize;
+
+use super::StoryLine;
+
+/// The cause of one kind of incident, and a cure that a rerun has confirmed.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct Diagnosis {
+    /// The name of the anomaly, such as `stale read`.
+    pub anomaly: String,
+    /// The checks that it violates, or would violate if the file expected them to hold.
+    pub checks: Vec<CheckId>,
+    /// The mechanism, and the faults that it needs.
+    pub cause: String,
+    /// The values of `--set` that cure it.
+    pub cure: Vec<String>,
+    /// What the cure is and costs. May be empty if there is none.
+    pub cure_effect: String,
+    /// Up to two further cures, which cost at least as much.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_cures: Vec<OtherCure>,
+    /// The events that led to it.
+    #[serde(skip)]
+    pub steps: Vec<StoryLine>,
+    /// The checker's own account.
+    #[serde(skip)]
+    pub proof: Vec<String>,
+}
+
+/// An alternative to the cheapest cure.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct OtherCure {
+    /// The values of `--set` that make the change.
+    pub cure: Vec<String>,
+    /// The sentences that say what it costs.
+    pub cost: String,
+}
