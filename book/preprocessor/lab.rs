@@ -188,7 +188,7 @@ impl Lab for Catalog {
         let mut session = self.open(edited, &draw.file_name(), draw.seed, Keep::Everything)?;
         if let Some(at) = draw.logs_at {
             session.run_until(at);
-            return Ok(draw::sections(session.as_ref(), Theme::Auto));
+            return Ok(draw::sections(&session, Theme::Auto));
         }
         session.run_to_end();
         if let Some(key) = &draw.versions {
@@ -197,7 +197,7 @@ impl Lab for Catalog {
             let picture = picture.ok_or_else(|| format!("`{key}` has no versions to draw"))?;
             return Ok(picture.svg(Theme::Auto));
         }
-        draw::svg(session.as_ref(), draw.frame, Theme::Auto).map_err(|error| error.to_string())
+        draw::svg(&session, draw.frame, Theme::Auto).map_err(|error| error.to_string())
     }
 
     fn compare(&self, compare: &Compare) -> Result<(String, String), String> {
@@ -262,7 +262,7 @@ impl Catalog {
         name: &str,
         seed: Option<u64>,
         keep: Keep,
-    ) -> Result<Box<dyn Session>, String> {
+    ) -> Result<Session, String> {
         let seed = Seed(seed.unwrap_or(DEFAULT_SEED));
         Ok(session::open(
             name,

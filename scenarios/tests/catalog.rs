@@ -591,14 +591,14 @@ fn a_guarantee_that_is_asked_for_falls_at_the_event_that_shows_it() {
     ] {
         let scenario = file::parse("catalog.toml", text(name)).expect("it is sound");
         let mut session = session::open("catalog.toml", scenario, Seed(1), Keep::Everything);
-        let found = |session: &dyn Session| {
+        let found = |session: &Session| {
             let findings = session.findings();
             findings.into_iter().find(|it| it.guarantee == check)
         };
-        while found(session.as_ref()).is_none() {
+        while found(&session).is_none() {
             assert!(session.run_to_anomaly(), "{name}: {check} falls in the end");
         }
-        let anomaly = found(session.as_ref()).expect("just looked");
+        let anomaly = found(&session).expect("just looked");
         assert_eq!(anomaly.step, session.position(), "{name}");
         assert!(!session.is_over(), "{name}: it is found as it happens");
         session.run_to_end();

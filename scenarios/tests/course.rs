@@ -284,7 +284,7 @@ fn a_long_run_is_told_in_hours_and_a_short_one_in_milliseconds() {
         let scenario = catalog::find(name).unwrap().load();
         let mut run = session::open(name, scenario, seedbed_sim::Seed(1), Keep::Digest);
         run.run_to_end();
-        let text = course::timeline(run.as_ref());
+        let text = course::timeline(&run);
         assert!(
             text.contains(expected) && !text.contains("00000.0 ms"),
             "{text}"

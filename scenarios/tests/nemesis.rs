@@ -185,7 +185,7 @@ fn a_run_with_its_nemesis_made_explicit_is_the_same_run() {
         let digest = |scenario: Scenario| {
             let mut session = open("test", scenario, Seed(seed), Keep::Digest);
             session.run_to_end();
-            Session::digest(&*session)
+            Session::digest(&session)
         };
         assert_eq!(digest(scenario.clone()), digest(explicit));
     }

@@ -7,14 +7,14 @@ use seedbed_view::view::{ProtocolSection, SectionKind, TableView};
 
 use crate::runs::{changed, finished, text};
 
-fn section(session: &dyn Session, title: &str) -> ProtocolSection {
+fn section(session: &Session, title: &str) -> ProtocolSection {
     let mut sections = session.protocol_sections(None).into_iter();
     let found = sections.find(|it| it.title == title);
     found.unwrap_or_else(|| panic!("there is no section {title}"))
 }
 
 fn table(scenario: &str, title: &str) -> TableView {
-    let section = section(&*finished(scenario, 1), title);
+    let section = section(&finished(scenario, 1), title);
     section.to_table().expect("it is no chart")
 }
 
@@ -51,7 +51,7 @@ delay = "1ms"
 #[test]
 fn figure_5_10_shows_its_quorums_the_stale_replica_and_the_repair() {
     let session = finished(text("ddia/5-10"), 1);
-    let quorums = section(&*session, "Quorums");
+    let quorums = section(&session, "Quorums");
     assert_eq!(
         quorums.summary,
         "n=3 replicas per key, writes wait for w=2, reads for r=2 · every read overlaps every completed write"
@@ -98,7 +98,7 @@ fn the_summary_says_when_reads_can_miss_writes() {
             "3 in eu and 3 in us · levels: write local-quorum, read local-quorum · reads overlap only the writes of their own site",
         ),
     ] {
-        let summary = section(&*finished(&scenario, 1), "Quorums").summary;
+        let summary = section(&finished(&scenario, 1), "Quorums").summary;
         assert!(summary.ends_with(words), "{summary}");
     }
 }
@@ -169,7 +169,7 @@ fn a_read_is_stale_if_an_earlier_read_has_returned_more() {
     let scenario = catalog::load("ddia/9-6").expect("it is in the catalog");
     let mut session = session::open("ddia/9-6", scenario, Seed(1), Keep::Everything);
     session.run_until(Instant::from_millis(1_103));
-    let table = section(&*session, "Quorums")
+    let table = section(&session, "Quorums")
         .to_table()
         .expect("it is a table");
     assert_eq!(
@@ -181,7 +181,7 @@ fn a_read_is_stale_if_an_earlier_read_has_returned_more() {
 #[test]
 fn a_long_run_shows_notable_requests_and_counts_all() {
     let session = finished(text("quorum/join"), 1);
-    let quorums = section(&*session, "Quorums");
+    let quorums = section(&session, "Quorums");
     let history = session.history();
     let writes = history.operations().filter(|it| it.is_update()).count();
     let counts = format!(
@@ -297,7 +297,7 @@ fn every_column_of_the_ring_has_n_replicas_and_the_key_is_marked() {
             "copies = 2",
             &format!("copies = 2\nvirtual_nodes = {tokens}"),
         );
-        let SectionKind::Chart(ring) = section(&*finished(&scenario, 1), "Ring").kind else {
+        let SectionKind::Chart(ring) = section(&finished(&scenario, 1), "Ring").kind else {
             panic!("the ring is a chart");
         };
         let columns = ring.columns(61);

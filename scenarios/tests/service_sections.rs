@@ -36,14 +36,14 @@ kind = "pause"
 node = "api-1"
 "#;
 
-fn watched(source: &str, ms: u64) -> Box<dyn Session> {
+fn watched(source: &str, ms: u64) -> Session {
     let scenario = file::parse("test.toml", source).unwrap();
     let mut session = session::open("test", scenario, Seed(1), Keep::Everything);
     session.run_until(Instant::from_millis(ms));
     session
 }
 
-fn series(session: &dyn Session, name: &str) -> Series {
+fn series(session: &Session, name: &str) -> Series {
     let sections = session.protocol_sections(None).into_iter();
     let plots = sections.flat_map(|it| match it.kind {
         SectionKind::Series(view) => view.plots,
@@ -80,11 +80,11 @@ fn reports_show_records_versions_queues_and_load() {
 fn the_load_agrees_with_the_history() {
     let session = finished(OVERLOAD, 1);
     let operations = session.operations();
-    let sum = |name| series(&*session, name).values.iter().flatten().sum::<u64>();
+    let sum = |name| series(&session, name).values.iter().flatten().sum::<u64>();
     assert_eq!(sum("offered"), operations.len() as u64);
     // An interval lasts 100 ms.
-    let p99 = series(&*session, "p99 latency").values;
-    for (index, goodput) in series(&*session, "goodput").values.iter().enumerate() {
+    let p99 = series(&session, "p99 latency").values;
+    for (index, goodput) in series(&session, "goodput").values.iter().enumerate() {
         let latencies = operations.iter().filter(|it| {
             let at = it.completed.as_ref().unwrap().at;
             it.is_ok() && at.as_nanos() / 100_000_000 == index as u64
@@ -152,11 +152,11 @@ fn a_message_in_flight_shows_its_record() {
 fn pictures_name_versions_fields_and_faults() {
     let mut session = watched(text("upgrade/lost-field"), 0);
     session.run_to_end();
-    let diagram = draw::svg(&*session, Frame::default(), Theme::Light).unwrap();
+    let diagram = draw::svg(&session, Frame::default(), Theme::Light).unwrap();
     for label in [">version 1<", ">version 2<", "loses photoURL", "✗ lost"] {
         assert!(diagram.contains(label), "{label}");
     }
-    let charts = draw::sections(&*finished(OVERLOAD, 1), Theme::Light);
+    let charts = draw::sections(&finished(OVERLOAD, 1), Theme::Light);
     roxmltree::Document::parse(&charts).unwrap();
     assert!(charts.contains("fault: pause api-1") && !charts.contains("NaN"));
 }

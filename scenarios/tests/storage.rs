@@ -50,12 +50,12 @@ until = "1s"
 
 const REPLICAS: [NodeId; 3] = [NodeId(0), NodeId(1), NodeId(2)];
 
-fn open() -> Box<dyn Session> {
+fn open() -> Session {
     let scenario = file::parse("storage.toml", SCENARIO).unwrap_or_else(|why| panic!("{why}"));
     session::open("storage.toml", scenario, Seed(1), Keep::Everything)
 }
 
-fn storage(run: &dyn Session, nodes: [Option<NodeId>; 2]) -> Vec<StorageView> {
+fn storage(run: &Session, nodes: [Option<NodeId>; 2]) -> Vec<StorageView> {
     let window = Window {
         from: run.now(),
         to: run.now(),
@@ -67,7 +67,7 @@ fn storage(run: &dyn Session, nodes: [Option<NodeId>; 2]) -> Vec<StorageView> {
     run.view(window).storage
 }
 
-fn all(run: &dyn Session) -> Vec<StorageView> {
+fn all(run: &Session) -> Vec<StorageView> {
     let [tree, merge, hash] = REPLICAS.map(Some);
     let mut all = storage(run, [tree, merge]);
     all.extend(storage(run, [hash, None]));
@@ -83,8 +83,8 @@ fn storage_is_shown_of_the_replicas_that_are_asked_for_and_of_nobody_else() {
     let mut run = open();
     run.run_until(at(400));
     let [tree, merge, hash] = REPLICAS.map(Some);
-    assert_eq!(storage(run.as_ref(), [None, None]), []);
-    let shown = storage(run.as_ref(), [merge, tree]);
+    assert_eq!(storage(&run, [None, None]), []);
+    let shown = storage(&run, [merge, tree]);
     let names: Vec<_> = shown
         .iter()
         .map(|it| (&it.name[..], &it.engine[..]))
@@ -100,7 +100,7 @@ fn storage_is_shown_of_the_replicas_that_are_asked_for_and_of_nobody_else() {
     ));
     // A client has no storage engine, so none is shown.
     let client = Some(NodeId(3));
-    let shown = storage(run.as_ref(), [client, hash]);
+    let shown = storage(&run, [client, hash]);
     assert_eq!(shown.len(), 1);
     assert_eq!(shown[0].name, "hash");
 }
@@ -109,19 +109,19 @@ fn storage_is_shown_of_the_replicas_that_are_asked_for_and_of_nobody_else() {
 fn a_replica_that_is_down_shows_nothing_of_its_storage_and_what_it_recovered_when_it_is_back() {
     let mut run = open();
     let hash = [Some(REPLICAS[2]), None];
-    let keys = |run: &dyn Session| {
+    let keys = |run: &Session| {
         let shown = storage(run, hash).remove(0);
         let facts = shown.inside?.facts;
         let holds = facts.into_iter().find(|it| it.label == "holds")?;
         Some(holds.text)
     };
     run.run_until(at(400));
-    let before = keys(run.as_ref()).unwrap();
+    let before = keys(&run).unwrap();
     assert!(before.contains("keys"), "{before}");
     run.run_until(at(600));
-    assert_eq!(keys(run.as_ref()), None);
+    assert_eq!(keys(&run), None);
     run.run_until(at(1_200));
-    let after = keys(run.as_ref()).unwrap();
+    let after = keys(&run).unwrap();
     assert!(after.contains("keys"), "{after}");
 }
 
@@ -131,13 +131,13 @@ fn going_back_shows_storage_as_it_was() {
     let mut seen = Vec::new();
     for millis in (0..size(1_200, 2_000)).step_by(size(150, 50)) {
         run.run_until(at(millis));
-        seen.push((run.position(), all(run.as_ref())));
+        seen.push((run.position(), all(&run)));
     }
     assert_ne!(seen[size(1, 3)].1, seen[size(7, 20)].1);
     for (step, shown) in seen.iter().rev() {
         run.seek(*step);
-        assert_eq!(&all(run.as_ref()), shown, "step {step}");
-        assert_eq!(&all(run.fork().as_ref()), shown, "step {step} of a fork");
+        assert_eq!(&all(&run), shown, "step {step}");
+        assert_eq!(&all(&run.fork()), shown, "step {step} of a fork");
     }
 }
 
@@ -148,12 +148,12 @@ fn who_looks_at_storage_changes_nothing() {
     let end = Instant::ZERO + Span::from_secs(2);
     while watched.now() < end && watched.step() {
         if watched.position().is_multiple_of(size(50, 1)) {
-            all(watched.as_ref());
+            all(&watched);
         }
         alone.step();
     }
     assert_eq!(watched.digest(), alone.digest());
-    assert_eq!(all(watched.as_ref()), all(alone.as_ref()));
+    assert_eq!(all(&watched), all(&alone));
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn what_happens_inside_engines_is_told_with_its_time() {
     let mut run = open();
     run.run_until(at(1_900));
     let told = |index: usize| {
-        let shown = all(run.as_ref()).remove(index);
+        let shown = all(&run).remove(index);
         let events = shown.events.into_iter();
         events
             .map(|event| (event.at, event.text))
@@ -186,7 +186,7 @@ fn what_happens_inside_engines_is_told_with_its_time() {
     }
     // After seeking backwards, later events are not reported.
     run.seek_time(at(1_050));
-    let events = all(run.as_ref()).remove(2).events;
+    let events = all(&run).remove(2).events;
     assert!(events.iter().all(|event| event.at <= at(1_050)));
     let opened = events
         .iter()

@@ -467,7 +467,7 @@ fn a_real_line_says_what_the_report_says() {
 
 #[test]
 fn a_panic_of_seedbed_itself_is_a_finding_and_the_sweep_goes_on() {
-    let open = |seed: u64| -> Box<dyn session::Session> { panic!("no run for seed {seed}") };
+    let open = |seed: u64| -> session::Session { panic!("no run for seed {seed}") };
     let line = run(7, &open, Repeat::Once).line;
     assert!(
         line.failing && line.ended.contains("no run for seed 7"),

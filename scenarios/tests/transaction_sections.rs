@@ -27,14 +27,14 @@ statements = ["add account/{key} -{amount}; add account/{key2} {amount}", "sum a
 keys = { count = 9 }
 "#;
 
-fn at(source: &str, ms: u64) -> Box<dyn Session> {
+fn at(source: &str, ms: u64) -> Session {
     let scenario = file::parse("test.toml", source).unwrap();
     let mut session = session::open("test", scenario, Seed(1), Keep::Everything);
     session.run_until(Instant::from_millis(ms));
     session
 }
 
-fn section(session: &dyn Session, title: &str) -> Option<ProtocolSection> {
+fn section(session: &Session, title: &str) -> Option<ProtocolSection> {
     let mut sections = session.protocol_sections(None).into_iter();
     sections.find(|it| it.title == title)
 }
@@ -78,7 +78,7 @@ fn sections_show_statements_versions_locks_and_dependencies() {
         ("coordinator down", text("ddia/9-10"), 50, "Locks"),
         ("coordinator back", text("ddia/9-10"), 165, "Transactions"),
     ] {
-        let section = section(&*at(source, ms), title).expect(case);
+        let section = section(&at(source, ms), title).expect(case);
         writeln!(out, "{case}, at {ms} ms\n{title}: {}", section.summary).unwrap();
         let table = section.to_table().unwrap();
         for cells in table.lines(130, usize::MAX, &|it| it.chars().count()).lines {
@@ -92,20 +92,20 @@ fn sections_show_statements_versions_locks_and_dependencies() {
 
 #[test]
 fn dependencies_appear_only_once_the_cycle_is_complete() {
-    assert!(section(&*at(text("ddia/7-8"), 25), "Dependencies").is_none());
-    assert!(section(&*finished(text("ddia/7-8"), 1), "Dependencies").is_some());
-    assert!(section(&*finished(text("ddia/7-10"), 1), "Dependencies").is_none());
+    assert!(section(&at(text("ddia/7-8"), 25), "Dependencies").is_none());
+    assert!(section(&finished(text("ddia/7-8"), 1), "Dependencies").is_some());
+    assert!(section(&finished(text("ddia/7-10"), 1), "Dependencies").is_none());
 }
 
 #[test]
 fn a_long_run_shows_recent_transactions_and_in_the_end_those_of_its_anomaly() {
     let mut session = at(TRANSFERS, 1_900);
-    let recent = section(&*session, "Transactions").unwrap();
+    let recent = section(&session, "Transactions").unwrap();
     assert!(recent.summary.contains("recent ones of") && !recent.is_reported);
     assert!(recent.to_table().unwrap().columns.len() <= 6);
     session.run_to_end();
-    let anomaly = section(&*session, "Transactions").unwrap();
-    assert!(anomaly.is_reported && section(&*session, "Dependencies").is_some());
+    let anomaly = section(&session, "Transactions").unwrap();
+    assert!(anomaly.is_reported && section(&session, "Dependencies").is_some());
     let table = anomaly.to_table().unwrap();
     let titles = table.columns.iter().map(|it| &it.title);
     let texts: Vec<&String> = titles.chain(table.cells().map(|it| &it.text)).collect();
@@ -145,7 +145,7 @@ fn pictures_label_statements_results_and_the_time_in_doubt() {
             ],
         ),
     ] {
-        let svg = draw::svg(&*at(text(name), 170), Frame::Telling, Theme::Light).unwrap();
+        let svg = draw::svg(&at(text(name), 170), Frame::Telling, Theme::Light).unwrap();
         for label in labels {
             assert!(svg.contains(&format!(">{label}</text>")), "{name}: {label}");
         }

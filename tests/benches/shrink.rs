@@ -20,20 +20,20 @@ use goals::{Goals, best_seconds};
 use seedbed_single_leader::Planted;
 use seedbed_model::file::Scenario;
 use seedbed_explain::search::shrink::{Lab, OneByOne, Shrunk, shrink};
-use seedbed_session::{Keep, open_planted};
+use seedbed_session::{Keep, open_with_bug};
 use seedbed_sim::Seed;
 use seedbed_tests::faulty::{self, Work};
 
 const OPERATIONS: u64 = 2_000;
 fn shrunk(scenario: &Scenario, seed: Seed, planted: Planted, check: &str) -> Option<Shrunk> {
-    let open = |scenario, seed, keep| open_planted("bench", scenario, seed, keep, planted);
+    let open = |scenario, seed, keep| open_with_bug("bench", scenario, seed, keep, &planted);
     let lab = Lab::new(&open, &OneByOne);
     shrink("bench", scenario, seed, Some(check), &lab).ok()
 }
 
 /// Returns whether the run has the expected number of operations and violates the check.
 fn fits(scenario: &Scenario, seed: Seed, planted: Planted, check: &str) -> bool {
-    let run = open_planted("bench", scenario.clone(), seed, Keep::Digest, planted);
+    let run = open_with_bug("bench", scenario.clone(), seed, Keep::Digest, &planted);
     let report = run.report();
     let count = report.operations;
     let mut verdicts = report.verdicts.iter();
@@ -80,7 +80,7 @@ fn a_long_run(c: &mut Criterion) {
     group.bench_function("run", |b| {
         b.iter(|| {
             let scenario = black_box(scenario.clone());
-            let run = open_planted("bench", scenario, Seed(1), Keep::Digest, Planted::Nothing);
+            let run = open_with_bug("bench", scenario, Seed(1), Keep::Digest, &Planted::Nothing);
             run.outcome()
         });
     });

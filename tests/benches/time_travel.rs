@@ -18,7 +18,7 @@ const SEEKS: u64 = 400;
 
 /// Runs a session to its end. Returns the session, the elapsed time, and the amount of memory that
 /// the session holds at the end.
-fn run(mut session: Box<dyn Session>) -> (Box<dyn Session>, f64, f64) {
+fn run(mut session: Session) -> (Session, f64, f64) {
     let (began, region) = (Instant::now(), Region::new(ALLOCATOR));
     session.run_to_end();
     let held = region.change();

@@ -9,7 +9,7 @@ use crate::runs;
 /// Describes the first event at which the traces of two runs differ, or returns `None` if they are
 /// identical. Both runs must have been opened with
 /// [`Keep::Everything`](seedbed_session::Keep).
-pub fn first_difference(one: &dyn Session, other: &dyn Session) -> Option<String> {
+pub fn first_difference(one: &Session, other: &Session) -> Option<String> {
     let (mut ones, mut others) = (one.trace(), other.trace());
     let tell = |line: Option<&LogLine>| match line {
         Some(line) => format!(
@@ -40,7 +40,7 @@ pub fn first_difference(one: &dyn Session, other: &dyn Session) -> Option<String
 /// # Panics
 /// Panics if the runs differ. The message describes the difference, and shows the first differing
 /// event if both runs kept their events.
-pub fn assert_same(what: &str, one: &dyn Session, other: &dyn Session) {
+pub fn assert_same(what: &str, one: &Session, other: &Session) {
     if one.digest() != other.digest() {
         let difference = first_difference(one, other);
         panic!(
@@ -62,7 +62,7 @@ pub fn assert_same(what: &str, one: &dyn Session, other: &dyn Session) {
 ///
 /// # Panics
 /// Panics if the reports differ.
-pub fn assert_same_report(what: &str, one: &dyn Session, other: &dyn Session) {
+pub fn assert_same_report(what: &str, one: &Session, other: &Session) {
     let (one, other) = (one.report(), other.report());
     assert_eq!(one.to_text(), other.to_text(), "{what}: report as text");
     assert_eq!(one.to_json(), other.to_json(), "{what}: report as JSON");
@@ -70,7 +70,7 @@ pub fn assert_same_report(what: &str, one: &dyn Session, other: &dyn Session) {
 
 /// Returns three windows: the whole run, a narrow strip in its middle, and one that extends past
 /// its end.
-fn windows(run: &dyn Session) -> [Window; 3] {
+fn windows(run: &Session) -> [Window; 3] {
     let now = run.now().as_nanos();
     let at = |per_mille: u64| Instant::from_nanos(now / 1000 * per_mille);
     let window = |from, to, columns, rows| Window {

@@ -45,6 +45,6 @@ node = "follower-2"
 "#;
 
 /// Opens a new run of the scenario.
-pub fn open(seed: u64) -> Box<dyn Session> {
+pub fn open(seed: u64) -> Session {
     session::open("long.toml", parse(SCENARIO), Seed(seed), Keep::Everything)
 }

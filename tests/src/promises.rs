@@ -214,9 +214,9 @@ pub fn service(mode: &Mode) -> String {
 pub fn run(scenario: &Scenario, seed: u64, planted: Planted) -> Outcome {
     let of_it = scenario.clone();
     let mut session =
-        session::open_planted("promise.toml", of_it, Seed(seed), Keep::Digest, planted);
+        session::open_with_bug("promise.toml", of_it, Seed(seed), Keep::Digest, &planted);
     session.run_until(LEADER_BURNS);
-    let copies = copies_without_leader(&*session);
+    let copies = copies_without_leader(&session);
     session.run_to_end();
     Outcome {
         scenario: scenario.clone(),
@@ -269,14 +269,14 @@ impl Outcome {
     }
 }
 
-fn replicas(session: &dyn Session) -> Vec<NodeView> {
+fn replicas(session: &Session) -> Vec<NodeView> {
     let nodes = session.view(everything(session)).nodes;
     nodes.into_iter().filter(|node| node.is_replica).collect()
 }
 
 /// Crashes all replicas, restarts all but the leader, and counts those that have every write
 /// acknowledged so far.
-fn copies_without_leader(session: &dyn Session) -> Copies {
+fn copies_without_leader(session: &Session) -> Copies {
     let operations = session.operations();
     let last = acknowledged(&operations)
         .map(|(position, _)| position)
@@ -296,7 +296,7 @@ fn copies_without_leader(session: &dyn Session) -> Copies {
         }
     }
     fork.run_until(fork.now() + COMING_BACK);
-    let others = replicas(&*fork).into_iter().filter(|it| it.id != leader);
+    let others = replicas(&fork).into_iter().filter(|it| it.id != leader);
     let has_all: Vec<bool> = others
         .map(|node| node.durable >= last.unwrap_or_default())
         .collect();

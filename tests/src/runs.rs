@@ -39,7 +39,7 @@ pub fn parse(text: &str) -> Scenario {
 ///
 /// # Panics
 /// Panics if there is no such scenario.
-pub fn open(name: &str, seed: u64, keep: Keep) -> Box<dyn Session> {
+pub fn open(name: &str, seed: u64, keep: Keep) -> Session {
     session::open(name, scenario(name), Seed(seed), keep)
 }
 
@@ -47,7 +47,7 @@ pub fn open(name: &str, seed: u64, keep: Keep) -> Box<dyn Session> {
 ///
 /// # Panics
 /// Panics if the text is invalid.
-pub fn open_text(text: &str, seed: u64) -> Box<dyn Session> {
+pub fn open_text(text: &str, seed: u64) -> Session {
     session::open("test.toml", parse(text), Seed(seed), Keep::Digest)
 }
 
@@ -55,7 +55,7 @@ pub fn open_text(text: &str, seed: u64) -> Box<dyn Session> {
 ///
 /// # Panics
 /// Panics if the run has no such node.
-pub fn node(run: &dyn Session, name: &str) -> NodeId {
+pub fn node(run: &Session, name: &str) -> NodeId {
     let view = run.view(everything(run));
     let node = view.nodes.iter().find(|node| node.name == name);
     node.unwrap_or_else(|| panic!("no node is called {name}"))
@@ -64,7 +64,7 @@ pub fn node(run: &dyn Session, name: &str) -> NodeId {
 
 /// Returns a window over the whole run so far, which is large enough to show every operation and
 /// event of any catalog scenario.
-pub fn everything(run: &dyn Session) -> Window {
+pub fn everything(run: &Session) -> Window {
     Window {
         from: Instant::ZERO,
         to: run.now(),

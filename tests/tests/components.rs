@@ -24,7 +24,7 @@ step = [
 ]
 "#;
 
-fn at(millis: u64) -> Box<dyn Session> {
+fn at(millis: u64) -> Session {
     let mut run = session::open("two.toml", parse(SCENARIO), Seed(1), Keep::Everything);
     run.record_sections();
     run.run_until(Instant::from_millis(millis));
@@ -34,7 +34,7 @@ fn at(millis: u64) -> Box<dyn Session> {
 #[test]
 fn each_component_has_its_own_leader_and_lag() {
     let run = at(200);
-    let view = run.view(everything(&*run));
+    let view = run.view(everything(&run));
     let leaders = view.nodes.iter().filter(|it| it.role == "leader");
     assert_eq!(
         Vec::from_iter(leaders.map(|it| &*it.name)),

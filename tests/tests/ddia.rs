@@ -155,7 +155,7 @@ fn followers_that_are_quicker_than_the_user_hide_the_anomaly() {
 #[test]
 fn figure_5_2_shows_the_slow_follower_the_past() {
     for seed in SEEDS {
-        let mut run: Box<dyn Session> = open("ddia/5-2", seed, Keep::Digest);
+        let mut run: Session = open("ddia/5-2", seed, Keep::Digest);
         run.run_to_end();
         let read = |operation: &Operation| match (&operation.function, &operation.completed) {
             (Function::Read, Some(completed)) => match &completed.completion {

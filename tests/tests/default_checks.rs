@@ -61,7 +61,7 @@ fn edited(text: &str, assignments: &[&str]) -> (String, Scenario) {
     edit::apply("test.toml", text, &assignments).unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn run(text: &str, assignments: &[&str], keep: Keep) -> Box<dyn Session> {
+fn run(text: &str, assignments: &[&str], keep: Keep) -> Session {
     let mut session = session::open("test.toml", edited(text, assignments).1, Seed(1), keep);
     session.run_to_end();
     session
@@ -81,7 +81,7 @@ fn holds(report: &Report, check: &str) -> Option<bool> {
 fn explanation(text: &str, assignments: &[&str]) -> String {
     let session = run(text, assignments, Keep::Everything);
     let incident = &session.incidents()[0];
-    let cause = why::trace(&edited(text, assignments).1, &*session, incident).cause;
+    let cause = why::trace(&edited(text, assignments).1, &session, incident).cause;
     format!("{} {cause:?}", incident.summary)
 }
 

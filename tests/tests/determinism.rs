@@ -10,7 +10,7 @@ use seedbed_test_size as size;
 use seedbed_tests::compare::{assert_same, assert_same_report, replay};
 use seedbed_tests::runs::{changed, everything, node, open, open_text, scenario};
 
-type Run = Box<dyn Session>;
+type Run = Session;
 
 /// Calls `test` for each catalog scenario, using one of a few seeds. `test` receives a completed
 /// run and a message to print on failure.
@@ -28,8 +28,8 @@ fn the_same_seed_twice_is_the_same_run() {
     each_run(|name, seed, straight, replay| {
         let mut again = open(name, seed, Keep::Everything);
         again.run_to_end();
-        assert_same(replay, straight.as_ref(), again.as_ref());
-        assert_same_report(replay, straight.as_ref(), again.as_ref());
+        assert_same(replay, straight, &again);
+        assert_same_report(replay, straight, &again);
     });
 }
 
@@ -54,8 +54,8 @@ fn a_run_that_keeps_only_its_digest_is_the_same() {
     each_run(|name, seed, straight, replay| {
         let mut lean = open(name, seed, Keep::Digest);
         lean.run_to_end();
-        assert_same(replay, straight.as_ref(), lean.as_ref());
-        assert_same_report(replay, straight.as_ref(), lean.as_ref());
+        assert_same(replay, straight, &lean);
+        assert_same_report(replay, straight, &lean);
     });
 }
 
@@ -68,7 +68,7 @@ fn stepping_counts_every_step_and_ends_where_running_ends() {
             steps += 1;
             assert_eq!(stepped.position(), steps, "{replay}");
         }
-        assert_same(replay, straight.as_ref(), stepped.as_ref());
+        assert_same(replay, straight, &stepped);
     });
 }
 
@@ -86,7 +86,7 @@ fn running_in_slices_stops_exactly_where_it_was_told_and_ends_the_same() {
             );
             until += Span::from_millis(10);
         }
-        assert_same(replay, straight.as_ref(), sliced.as_ref());
+        assert_same(replay, straight, &sliced);
     });
 }
 
@@ -97,16 +97,16 @@ fn forks_do_not_disturb_each_other() {
         let mut original = open(name, seed, Keep::Everything);
         original.seek(middle);
         let mut fork = original.fork();
-        assert_same(replay, original.as_ref(), fork.as_ref());
+        assert_same(replay, &original, &fork);
         fork.run_to_end();
         assert_eq!(original.position(), middle, "{replay}");
         original.run_to_end();
         assert_same(
             &format!("{replay}: original"),
-            straight.as_ref(),
-            original.as_ref(),
+            straight,
+            &original,
         );
-        assert_same(&format!("{replay}: fork"), straight.as_ref(), fork.as_ref());
+        assert_same(&format!("{replay}: fork"), straight, &fork);
     });
 }
 
@@ -123,13 +123,13 @@ fn a_place_looks_the_same_however_one_gets_there() {
             back.seek(place);
             assert_same(
                 &format!("{replay}: step {place}"),
-                forward.as_ref(),
-                back.as_ref(),
+                &forward,
+                &back,
             );
-            assert_same_report(replay, straight.as_ref(), back.as_ref());
+            assert_same_report(replay, straight, &back);
         }
         back.seek(last + 1000);
-        assert_same(replay, straight.as_ref(), back.as_ref());
+        assert_same(replay, straight, &back);
     });
 }
 
@@ -144,10 +144,10 @@ fn an_instant_looks_the_same_however_one_gets_there() {
             forward.run_until(at);
             back.seek_time(at);
             assert_eq!(back.now(), at, "{replay}");
-            assert_same(&format!("{replay}: {at}"), forward.as_ref(), back.as_ref());
+            assert_same(&format!("{replay}: {at}"), &forward, &back);
         }
         back.run_to_end();
-        assert_same(replay, straight.as_ref(), back.as_ref());
+        assert_same(replay, straight, &back);
     });
 }
 
@@ -158,7 +158,7 @@ fn jumping_from_anomaly_to_anomaly_ends_the_same() {
         let mut found = 0;
         while jumping.run_to_anomaly() {
             found += 1;
-            let anomalies = jumping.view(everything(jumping.as_ref())).anomalies;
+            let anomalies = jumping.view(everything(&jumping)).anomalies;
             assert!(anomalies.len() >= found, "{replay}");
             assert_eq!(
                 anomalies.last().map(|last| last.step),
@@ -166,7 +166,7 @@ fn jumping_from_anomaly_to_anomaly_ends_the_same() {
                 "{replay}"
             );
         }
-        assert_same(replay, straight.as_ref(), jumping.as_ref());
+        assert_same(replay, straight, &jumping);
     });
 }
 
@@ -214,22 +214,22 @@ fn what_a_person_did_happens_again_after_going_back() {
             assert_eq!(run.position(), place, "{replay}");
             assert_same_report(
                 &format!("{replay}: after going back to {place}"),
-                end.as_ref(),
-                run.as_ref(),
+                &end,
+                &run,
             );
             run.run_to_end();
             assert_same(
                 &format!("{replay}: after going back to {place}"),
-                end.as_ref(),
-                run.as_ref(),
+                &end,
+                &run,
             );
         }
         let mut twin = open(name, seed, Keep::Everything);
         inject_faults(&mut twin, straight.position());
         assert_same(
             &format!("{replay}: the same deeds"),
-            meddled.as_ref(),
-            twin.as_ref(),
+            &meddled,
+            &twin,
         );
     });
 }
@@ -252,8 +252,8 @@ fn what_a_person_does_after_going_back_forgets_what_they_did_later() {
         only.inject(Injection::Inject(Fault::Pause { node }))
             .unwrap();
         only.run_to_end();
-        assert_same(replay, only.as_ref(), run.as_ref());
-        assert_same_report(replay, only.as_ref(), run.as_ref());
+        assert_same(replay, &only, &run);
+        assert_same_report(replay, &only, &run);
     });
 }
 
@@ -294,7 +294,7 @@ fn what_came_before_a_persons_deed_at_one_instant_comes_before_it_again() {
     let mut run = open("ddia/5-3", 1, Keep::Everything);
     let end = Instant::from_millis(1_000);
     run.run_until(end);
-    let follower = node(run.as_ref(), "follower-1");
+    let follower = node(&run, "follower-1");
     run.inject(Injection::Inject(Fault::Crash { node: follower }))
         .unwrap();
     run.run_to_end();
@@ -302,8 +302,8 @@ fn what_came_before_a_persons_deed_at_one_instant_comes_before_it_again() {
     run.seek_time(Instant::from_millis(500));
     run.seek_time(Instant::from_millis(999));
     run.run_to_end();
-    assert_same("again", first.as_ref(), run.as_ref());
-    assert_same_report("again", first.as_ref(), run.as_ref());
+    assert_same("again", &first, &run);
+    assert_same_report("again", &first, &run);
 }
 
 /// When a run ends, its faults are lifted one per step. If a user lifted one of them between those
@@ -312,14 +312,14 @@ fn what_came_before_a_persons_deed_at_one_instant_comes_before_it_again() {
 #[test]
 fn a_person_may_lift_a_fault_in_the_middle_of_the_healing() {
     let mut run = open("ddia/5-2", 1, Keep::Everything);
-    let nodes = ["leader", "follower-1"].map(|name| node(run.as_ref(), name));
+    let nodes = ["leader", "follower-1"].map(|name| node(&run, name));
     run.run_until(Instant::from_millis(990));
     let faults = nodes.map(|node| {
         run.inject(Injection::Inject(Fault::Pause { node }))
             .unwrap()
     });
     let is_active = |run: &Run, id: FaultId| {
-        let view = run.view(everything(run.as_ref()));
+        let view = run.view(everything(run));
         view.faults
             .iter()
             .any(|fault| fault.id == Some(id) && fault.active)
@@ -343,7 +343,7 @@ fn a_fault_that_a_persons_fault_makes_impossible_never_begins() {
         "\n[[fault]]\nat = \"500ms\"\nkind = \"clock-drift\"\nnode = \"leader\"\nppm = -600000\n";
     let text = changed("ddia/5-2", "[[link]]", &format!("{drift}\n[[link]]"));
     let mut run = open_text(&text, 1);
-    let node = node(run.as_ref(), "leader");
+    let node = node(&run, "leader");
     run.run_until(Instant::from_millis(100));
     run.inject(Injection::Inject(Fault::ClockDrift {
         node,
@@ -367,7 +367,7 @@ fn a_client_that_crashes_does_not_stop_the_clock() {
     let text = changed("lag/crash-catch-up", "think = \"10ms\"\n", "");
     let mut run = open_text(&text, 1);
     run.run_until(Instant::from_millis(100));
-    let client = node(run.as_ref(), "client-1");
+    let client = node(&run, "client-1");
     let crash = run
         .inject(Injection::Inject(Fault::Crash { node: client }))
         .unwrap();

@@ -9,7 +9,7 @@ use seedbed_test_size as size;
 use seedbed_tests::compare::{assert_same, assert_same_report};
 use seedbed_tests::runs::{everything, parse};
 
-type Run = Box<dyn Session>;
+type Run = Session;
 
 /// A small scenario that has syncs, timeouts, a scheduled fault, and enough steps to span more than
 /// one checkpoint interval.
@@ -160,7 +160,7 @@ impl Driven {
             }
             Move::Inject(fault) => self.inject(Injection::Inject(fault.clone()), waited),
             Move::Lift(index) => {
-                let view = self.run.view(everything(self.run.as_ref()));
+                let view = self.run.view(everything(&self.run));
                 let held: Vec<FaultId> = view
                     .faults
                     .iter()
@@ -241,9 +241,9 @@ proptest! {
             driven.make(one, whole);
         }
         let plain = plain(seed, &driven.deeds);
-        assert_same_report("from where it stands", plain.as_ref(), driven.run.as_ref());
+        assert_same_report("from where it stands", &plain, &driven.run);
         driven.run.run_to_end();
-        assert_same("at the end", plain.as_ref(), driven.run.as_ref());
+        assert_same("at the end", &plain, &driven.run);
         prop_assert!(!plain.report().ended.contains("bug"), "{}", plain.report().ended);
     }
 }

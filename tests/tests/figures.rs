@@ -18,13 +18,13 @@ const TO_FOLLOWER: LinkTarget = LinkTarget {
     direction: Direction::OneWay,
 };
 
-fn run_until(name: &str, millis: u64) -> Box<dyn Session> {
+fn run_until(name: &str, millis: u64) -> Session {
     let mut run = open(name, 1, Keep::Everything);
     run.run_until(Instant::from_millis(millis));
     run
 }
 
-fn open_text(text: &str, seed: u64) -> Box<dyn Session> {
+fn open_text(text: &str, seed: u64) -> Session {
     session::open("test", parse(text), Seed(seed), Keep::Everything)
 }
 
@@ -36,7 +36,7 @@ fn query() -> DiagramQuery {
     }
 }
 
-fn whole(run: &dyn Session, filter: &str) -> DiagramView {
+fn whole(run: &Session, filter: &str) -> DiagramView {
     run.diagram(&DiagramQuery {
         span: Some(run.now().since(Instant::ZERO)),
         filter: filter.to_owned(),
@@ -53,7 +53,7 @@ fn kinds(diagram: &DiagramView, emphasis: Emphasis) -> Vec<&str> {
         .collect()
 }
 
-fn replication(run: &dyn Session) -> Vec<(u32, u32)> {
+fn replication(run: &Session) -> Vec<(u32, u32)> {
     run.cluster()
         .links
         .iter()
@@ -141,7 +141,7 @@ fn causes_and_effects_agree_with_the_trace_after_rewinding() {
 #[test]
 fn a_selection_stresses_its_causes_and_effects_only() {
     let run = run_until("ddia/5-3", 900);
-    let selected = whole(&*run, "kind:append")
+    let selected = whole(&run, "kind:append")
         .messages
         .first()
         .map(|it| it.event);
@@ -169,7 +169,7 @@ fn filters_select_by_node_kind_and_key() {
         ("node:nobody", &[]),
     ];
     for (filter, expected) in cases {
-        let diagram = whole(&*run, filter);
+        let diagram = whole(&run, filter);
         assert_eq!(kinds(&diagram, Emphasis::Normal), expected, "{filter}");
         assert_eq!(
             diagram.notice.is_some_and(|it| it.contains(filter)),
@@ -177,7 +177,7 @@ fn filters_select_by_node_kind_and_key() {
         );
     }
     assert!(run.diagram(&query()).hides_heartbeats);
-    assert!(kinds(&whole(&*run, "heartbeat"), Emphasis::Normal).contains(&"heartbeat"));
+    assert!(kinds(&whole(&run, "heartbeat"), Emphasis::Normal).contains(&"heartbeat"));
 }
 
 #[test]
@@ -222,12 +222,12 @@ fn faults_show_as_bands_and_in_the_fate_of_messages() {
         let id = run.inject(Injection::Inject(fault)).unwrap();
         run.run_until(Instant::from_millis(200));
         assert_eq!(
-            whole(&*run, "follower-1 append").messages[0].delivery,
+            whole(&run, "follower-1 append").messages[0].delivery,
             delivery
         );
         run.inject(Injection::Lift(id)).unwrap();
         run.run_until(Instant::from_millis(300));
-        let bands: Vec<_> = whole(&*run, "")
+        let bands: Vec<_> = whole(&run, "")
             .bands
             .iter()
             .map(|it| (it.kind, it.from, it.to))
@@ -309,7 +309,7 @@ fn a_large_busy_cluster_is_thinned_and_keeps_the_witness() {
         assert!(
             diagram
                 .lanes
-                .contains(&node(&*run, &operation.completed.unwrap().replica.unwrap()))
+                .contains(&node(&run, &operation.completed.unwrap().replica.unwrap()))
         );
     }
 }
@@ -318,27 +318,27 @@ fn a_large_busy_cluster_is_thinned_and_keeps_the_witness() {
 fn links_follow_the_topology_as_it_changes_while_places_stay() {
     let mut chain = run_until("chain/middle-fails", 400);
     assert_eq!(chain.cluster().shape, ClusterShape::Chain);
-    assert_eq!(replication(&*chain), [(0, 1), (1, 2)]);
+    assert_eq!(replication(&chain), [(0, 1), (1, 2)]);
     chain.run_until(Instant::from_millis(1300));
-    assert_eq!(replication(&*chain), [(0, 2)]);
+    assert_eq!(replication(&chain), [(0, 2)]);
     assert_eq!(chain.cluster().members[2].parent, Some(NodeId(1)));
 
     assert_eq!(
-        replication(&*run_until("leaders/repaired-ring", 50)),
+        replication(&run_until("leaders/repaired-ring", 50)),
         [(0, 1), (3, 0), (1, 2), (2, 3)]
     );
-    assert!(replication(&*run_until("leaders/repaired-ring", 2800)).contains(&(1, 3)));
+    assert!(replication(&run_until("leaders/repaired-ring", 2800)).contains(&(1, 3)));
     assert_eq!(
-        replication(&*run_until("leaders/dead-hub", 50)),
+        replication(&run_until("leaders/dead-hub", 50)),
         [(0, 1), (0, 2), (0, 3)]
     );
     assert_eq!(
-        replication(&*run_until("lag/cascade", 50)),
+        replication(&run_until("lag/cascade", 50)),
         [(0, 1), (1, 2)]
     );
 
     let split = run_until("failover/split-brain", 900);
-    assert_eq!(replication(&*split), [(1, 2)]);
+    assert_eq!(replication(&split), [(1, 2)]);
     let epochs: Vec<_> = split
         .cluster()
         .members

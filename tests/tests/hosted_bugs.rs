@@ -134,7 +134,7 @@ fn scenario(mistake: &str, duration: &str, rest: &str) -> Scenario {
     ))
 }
 
-fn open(scenario: Scenario, seed: Seed, keep: Keep) -> Box<dyn Session> {
+fn open(scenario: Scenario, seed: Seed, keep: Keep) -> Session {
     session::open("ticker.toml", scenario, seed, keep)
 }
 

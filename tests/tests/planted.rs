@@ -3,7 +3,7 @@
 //! of those seeds.
 
 use seedbed_report::Report;
-use seedbed_session::{Keep, open_planted};
+use seedbed_session::{Keep, open_with_bug};
 use seedbed_sim::Seed;
 use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
@@ -63,7 +63,7 @@ impl Case {
             .replace("ROUTING", self.routing)
             .replace("KEYS", &self.keys.to_string());
         let scenario = parse(&format!("{cluster}\n{}", self.fault));
-        open_planted("planted", scenario, Seed(seed), Keep::Digest, planted).report()
+        open_with_bug("planted", scenario, Seed(seed), Keep::Digest, &planted).report()
     }
 
     fn is_caught(&self, report: &Report) -> bool {

@@ -89,7 +89,7 @@ const CUT: &str =
 const CRASH: &str = "[[fault]]\nat = \"150ms\"\nuntil = \"170ms\"\nkind = \"crash\"\nnode = \"n1\"";
 
 /// Runs one statement every 100 ms. `ann` uses n0, and `bob` uses n1.
-fn run(workload: &str, steps: &[(&str, &str)], fault: &str) -> (Scenario, Box<dyn Session>) {
+fn run(workload: &str, steps: &[(&str, &str)], fault: &str) -> (Scenario, Session) {
     let mut text = format!(
         r#"schema = 1
 title = "Test"
@@ -120,7 +120,7 @@ client = [{{ name = "ann" }}, {{ name = "bob" }}]
 
 fn assert_cause(workload: &str, steps: &[(&str, &str)], fault: &str, expected: &[&str]) {
     let (scenario, run) = run(workload, steps, fault);
-    let explanation = why::trace(&scenario, &*run, &run.incidents()[0]);
+    let explanation = why::trace(&scenario, &run, &run.incidents()[0]);
     let cause = Vec::from_iter(explanation.cause.iter().map(|it| &*it.text)).join("\n");
     for part in expected {
         assert!(cause.contains(part), "{workload} lacks `{part}`:\n{cause}");

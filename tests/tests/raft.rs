@@ -1,7 +1,7 @@
 //! Runs Raft with compare-and-set and changes of voters under random faults.
 
 use seedbed_checkers::history::Function;
-use seedbed_session::{Keep, Session, open_planted};
+use seedbed_session::{Keep, Session, open_with_bug};
 use seedbed_sim::{Seed, Stream};
 use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
@@ -107,19 +107,19 @@ fn membership(random: &mut Stream) -> String {
     changes
 }
 
-fn run(seed: u64, planted: Planted) -> Box<dyn Session> {
-    let mut run = open_planted(
+fn run(seed: u64, planted: Planted) -> Session {
+    let mut run = open_with_bug(
         "raft",
         parse(&draw(seed)),
         Seed(seed),
         Keep::Digest,
-        planted,
+        &planted,
     );
     run.run_to_end();
     run
 }
 
-fn verdicts(run: &dyn Session) -> [Option<bool>; 3] {
+fn verdicts(run: &Session) -> [Option<bool>; 3] {
     let verdicts = run.report().verdicts;
     ["linearizable", "durability", "convergence"].map(|check| {
         verdicts
@@ -134,7 +134,7 @@ fn verdicts(run: &dyn Session) -> [Option<bool>; 3] {
 fn check(seed: u64) -> u64 {
     let run = run(seed, Planted::Nothing);
     assert_eq!(
-        verdicts(&*run),
+        verdicts(&run),
         [Some(true); 3],
         "run this with --seed {seed}:\n{}",
         draw(seed)
@@ -168,7 +168,7 @@ fn raft_stays_linearizable_at_ten_thousand_seeds() {
 /// run starts at the seed that is `known` to fail.
 fn assert_caught(planted: Planted, known: u64, within_seeds: u64) {
     let caught_at = (size::size(known, 0)..within_seeds)
-        .find(|seed| verdicts(&*run(*seed, planted)).contains(&Some(false)));
+        .find(|seed| verdicts(&run(*seed, planted)).contains(&Some(false)));
     check(caught_at.unwrap_or_else(|| panic!("{planted:?} passes {within_seeds} seeds")));
 }
 

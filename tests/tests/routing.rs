@@ -2,7 +2,7 @@
 //! the others, and planted bugs must be caught.
 
 use seedbed_checkers::checkers::{Question, Setting, Terms, find};
-use seedbed_session::{Keep, Session, open_planted};
+use seedbed_session::{Keep, Session, open_with_bug};
 use seedbed_sim::Seed;
 use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
@@ -16,7 +16,7 @@ fn few_seeds() -> std::ops::RangeInclusive<u64> {
 }
 
 /// Returns whether a guarantee held in a finished run.
-fn holds(run: &dyn Session, check: &str) -> bool {
+fn holds(run: &Session, check: &str) -> bool {
     let setting = Setting::default();
     let history = run.history();
     let question = Question {
@@ -35,7 +35,7 @@ fn violating_seed_count(text: &str, check: &str) -> usize {
     let fell = SEEDS.filter(|seed| {
         let mut run = open_text(text, *seed);
         run.run_to_end();
-        !holds(&*run, check)
+        !holds(&run, check)
     });
     fell.count()
 }
@@ -90,16 +90,16 @@ fn each_strategy_keeps_what_it_promises_and_no_more() {
             run.run_to_end();
             run
         });
-        let runs: Vec<Box<dyn Session>> = runs.collect();
+        let runs: Vec<Session> = runs.collect();
         for check in keeps {
             assert!(
-                runs.iter().all(|run| holds(&**run, check)),
+                runs.iter().all(|run| holds(&*run, check)),
                 "{routing} breaks {check}"
             );
         }
         for check in breaks {
             assert!(
-                !runs.iter().all(|run| holds(&**run, check)),
+                !runs.iter().all(|run| holds(&*run, check)),
                 "{routing} keeps {check}"
             );
         }
@@ -186,7 +186,7 @@ fn a_device_that_is_cut_off_from_the_store_is_not_heard_of() {
 /// Returns whether a planted bug makes the scenario fail its expectation for `check` at some seed.
 fn is_caught(text: &str, planted: Planted, check: &str) -> bool {
     few_seeds().any(|seed| {
-        let run = open_planted("planted", parse(text), Seed(seed), Keep::Digest, planted);
+        let run = open_with_bug("planted", parse(text), Seed(seed), Keep::Digest, &planted);
         let report = run.report();
         let mut expectations = report.expectations.iter();
         let expectation = expectations.find(|it| it.to_string().starts_with(check));

@@ -65,10 +65,10 @@ fn drawn(parts: &str, random: &mut Stream) -> (String, Scenario) {
 }
 
 /// Starts a run of a drawn scenario.
-type Open<'a> = &'a dyn Fn() -> Box<dyn Session>;
+type Open<'a> = &'a dyn Fn() -> Session;
 
 /// Says whether a node has an update, or `None` if the node is down.
-type Holds<'a> = &'a dyn Fn(&dyn Session, NodeId, &Operation) -> Option<bool>;
+type Holds<'a> = &'a dyn Fn(&Session, NodeId, &Operation) -> Option<bool>;
 
 /// Replays a run, and asserts that `needed` replicas had each write by the time of its
 /// acknowledgement. Returns the number of writes.
@@ -91,14 +91,14 @@ fn count_copies(
     let count = pending.len();
     let mut replay = open();
     while replay.step() && !pending.is_empty() {
-        let evidence = replay.evidence().expect("a session has evidence");
+        let evidence = replay.evidence();
         let events = evidence.event_count();
         for (write, holders) in pending
             .iter_mut()
             .take_while(|(it, _)| it.invoked_by.0 <= events)
         {
             for node in 0..replicas {
-                let has_it = holds(&*replay, NodeId(node), write);
+                let has_it = holds(&replay, NodeId(node), write);
                 *holders |= u32::from(has_it.unwrap_or(were_up >> node & 1 == 1)) << node;
             }
         }
@@ -116,12 +116,12 @@ fn count_copies(
     Ok(count)
 }
 
-fn holds_in_log(run: &dyn Session, node: NodeId, write: &Operation) -> Option<bool> {
-    Some(run.evidence()?.positions(node)?.written >= write.completed.as_ref()?.position)
+fn holds_in_log(run: &Session, node: NodeId, write: &Operation) -> Option<bool> {
+    Some(run.evidence().positions(node)?.written >= write.completed.as_ref()?.position)
 }
 
-fn holds_in_data(run: &dyn Session, node: NodeId, write: &Operation) -> Option<bool> {
-    Some(run.evidence()?.value(node, &write.key)?.is_some())
+fn holds_in_data(run: &Session, node: NodeId, write: &Operation) -> Option<bool> {
+    Some(run.evidence().value(node, &write.key)?.is_some())
 }
 
 /// Runs drawn scenarios. `check` returns the amount of evidence in a run, or what went wrong.

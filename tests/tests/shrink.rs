@@ -8,7 +8,7 @@ use seedbed_explain::sweep::{self, Outcome, Repeat};
 use seedbed_model::file;
 use seedbed_model::file::model::Scenario;
 use seedbed_report::Report;
-use seedbed_session::{Keep, Session, open_planted};
+use seedbed_session::{Keep, Session, open_with_bug};
 use seedbed_sim::Seed;
 use seedbed_single_leader::Planted;
 use seedbed_test_size as size;
@@ -16,7 +16,7 @@ use seedbed_tests::faulty::{self, Work};
 use seedbed_tests::runs;
 
 fn report(scenario: &Scenario, seed: u64, planted: Planted) -> Report {
-    let mut run = open_planted("t", scenario.clone(), Seed(seed), Keep::Digest, planted);
+    let mut run = open_with_bug("t", scenario.clone(), Seed(seed), Keep::Digest, &planted);
     run.run_to_end();
     run.report()
 }
@@ -30,7 +30,7 @@ fn falls(scenario: &Scenario, seed: u64, planted: Planted, check: &str) -> bool 
 
 /// Sweeps a thousand seeds and returns the lowest one at which the check is violated.
 fn swept(scenario: &Scenario, planted: Planted, check: &str) -> Option<u64> {
-    let open = |seed| open_planted("t", scenario.clone(), Seed(seed), Keep::Digest, planted);
+    let open = |seed| open_with_bug("t", scenario.clone(), Seed(seed), Keep::Digest, &planted);
     (0..1_000).find(|seed| {
         let line = sweep::run(*seed, &open, Repeat::Once).line;
         let mut verdicts = line.verdicts.iter();
@@ -44,8 +44,8 @@ fn shrunk(
     planted: Planted,
     keep: Option<&str>,
 ) -> Result<Shrunk, ShrinkError> {
-    let open = move |scenario: Scenario, seed: Seed, keep: Keep| -> Box<dyn Session> {
-        open_planted("t", scenario, seed, keep, planted)
+    let open = move |scenario: Scenario, seed: Seed, keep: Keep| -> Session {
+        open_with_bug("t", scenario, seed, keep, &planted)
     };
     let lab = Lab::new(&open, &OneByOne);
     shrink("faulty.toml", scenario, Seed(seed), keep, &lab)
@@ -285,7 +285,7 @@ impl Hands for LastFirst {
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn the_result_does_not_hang_on_who_runs_the_candidates() {
     let scenario = runs::parse(&generated_load());
-    let open = |scenario, seed, keep| open_planted("t", scenario, seed, keep, Planted::Nothing);
+    let open = |scenario, seed, keep| open_with_bug("t", scenario, seed, keep, &Planted::Nothing);
     let shrink = |hands: &dyn Hands| {
         let lab = Lab::new(&open, hands);
         let small = shrink("t", &scenario, Seed(2), None, &lab).expect("it falls");
@@ -398,8 +398,8 @@ do = "get"
 key = "x"
 "#;
 
-fn open_as_it_is(scenario: Scenario, seed: Seed, keep: Keep) -> Box<dyn Session> {
-    open_planted("t", scenario, seed, keep, Planted::Nothing)
+fn open_as_it_is(scenario: Scenario, seed: Seed, keep: Keep) -> Session {
+    open_with_bug("t", scenario, seed, keep, &Planted::Nothing)
 }
 
 /// Returns the `[cluster]` table of a shrunk scenario's file.
@@ -545,7 +545,7 @@ fn whoever_has_had_enough_gets_the_smallest_so_far() {
     let scenario = faulty_cluster();
     let planted = Planted::SkipEntryAfterReconnect;
     let seed = swept(&scenario, planted, "convergence").expect("a seed shows it");
-    let open = |scenario, seed, keep| open_planted("t", scenario, seed, keep, planted);
+    let open = |scenario, seed, keep| open_with_bug("t", scenario, seed, keep, &planted);
     let ended_after = |runs| {
         let patience = Patience(AtomicU64::new(runs));
         let lab = Lab::new(&open, &OneByOne).watched_by(&patience);

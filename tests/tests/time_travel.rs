@@ -37,7 +37,7 @@ struct RunState {
 #[test]
 fn every_place_of_a_million_events_is_the_same_however_one_gets_there() {
     let mut run = session::open("long.toml", parse(&scenario()), Seed(1), Keep::Everything);
-    let here = |run: &dyn Session| {
+    let here = |run: &Session| {
         let mut window = everything(run);
         (window.from, window.rows) = (run.now(), 1);
         RunState {
@@ -52,10 +52,10 @@ fn every_place_of_a_million_events_is_the_same_however_one_gets_there() {
     // The interval is prime, so that the positions fall at varying offsets between checkpoints.
     while run.step() {
         if run.position().is_multiple_of(size::size(1_009, 60_013)) {
-            places.push(here(run.as_ref()));
+            places.push(here(&run));
         }
     }
-    let end = here(run.as_ref());
+    let end = here(&run);
     assert!(
         end.events >= size::size(15_000, 1_000_000),
         "{} events",
@@ -67,8 +67,8 @@ fn every_place_of_a_million_events_is_the_same_however_one_gets_there() {
     for index in back.into_iter().chain(across) {
         let place = &places[index];
         run.seek(place.step);
-        assert_eq!(&here(run.as_ref()), place);
+        assert_eq!(&here(&run), place);
     }
     run.seek(u64::MAX);
-    assert_eq!(here(run.as_ref()), end);
+    assert_eq!(here(&run), end);
 }

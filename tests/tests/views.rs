@@ -9,7 +9,7 @@ use seedbed_sim::{EventId, Fault, Instant, NodeId, Seed};
 use seedbed_tools::draw;
 use seedbed_view::view::Window;
 
-fn open(name: &str) -> Box<dyn Session> {
+fn open(name: &str) -> Session {
     session::open(
         name,
         catalog::load(name).expect(name),
@@ -27,7 +27,7 @@ fn window(to_ms: u64) -> Window {
     }
 }
 
-fn crash(run: &mut dyn Session) {
+fn crash(run: &mut Session) {
     run.inject(Injection::Inject(Fault::Crash { node: NodeId(2) }))
         .expect("a replica");
 }
@@ -48,7 +48,7 @@ fn a_view_does_not_depend_on_earlier_views() {
         ] {
             run.seek_time(Instant::from_millis(millis));
             if millis == 300 {
-                crash(run.as_mut());
+                crash(&mut run);
             }
             // A fork starts with an empty cache.
             let view = run.view(window(to_ms));
@@ -84,7 +84,7 @@ fn steps_back_retrace_the_run_also_after_an_injection() {
             run.seek(step);
             assert_eq!((run.position(), run.digest()), (step, digest));
         }
-        crash(run.as_mut());
+        crash(&mut run);
         let mut stepped = run.fork();
         (0..15).for_each(|_| assert!(stepped.step()));
         run.seek(776);
@@ -170,8 +170,8 @@ fn only_the_history_has_the_padding_of_generated_values() {
     for shown in [
         format!("{:?}", run.view(window(2_000))),
         run.report().to_text(),
-        draw::svg(run.as_ref(), draw::Frame::Telling, draw::Theme::Light).expect("a picture"),
-        draw::timeline::of_run(run.as_ref(), "", None, draw::Theme::Light).expect("a picture"),
+        draw::svg(&run, draw::Frame::Telling, draw::Theme::Light).expect("a picture"),
+        draw::timeline::of_run(&run, "", None, draw::Theme::Light).expect("a picture"),
     ] {
         assert!(
             shown.contains("user-29") && !shown.contains("..") && !shown.contains("bytes, #"),

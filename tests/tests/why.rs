@@ -114,7 +114,7 @@ const PINNED: &[[&str; 4]] = &[
 
 pub(crate) struct Case {
     pub(crate) variant: Variant,
-    pub(crate) run: Box<dyn Session>,
+    pub(crate) run: Session,
     pub(crate) incidents: Vec<Arc<IncidentView>>,
 }
 
@@ -137,7 +137,7 @@ impl Case {
     }
 
     pub(crate) fn trace(&self, incident: &IncidentView) -> ExplanationView {
-        why::trace(self.variant.scenario(), &*self.run, incident)
+        why::trace(self.variant.scenario(), &self.run, incident)
     }
 
     pub(crate) fn incident(&self, title: &str) -> &IncidentView {
@@ -156,7 +156,7 @@ impl Case {
         why::minimise(
             &self.variant,
             SEED,
-            &*self.run,
+            &self.run,
             incident,
             &mut explanation,
             progress,
@@ -169,7 +169,7 @@ impl Case {
         why::confirm(
             &self.variant,
             SEED,
-            &*self.run,
+            &self.run,
             incident,
             &mut explanation,
             &|_, _| true,
@@ -347,7 +347,7 @@ fn an_unnecessary_fault_is_marked_once_whatever_the_wording_of_its_statement() {
         statement.text.make_ascii_uppercase();
     }
     for _ in 0..2 {
-        let (variant, run) = (&case.variant, &*case.run);
+        let (variant, run) = (&case.variant, &case.run);
         why::confirm(variant, SEED, run, incident, &mut explanation, &|_, _| true);
         let marks = explanation
             .cause
@@ -567,7 +567,7 @@ fn both_searches_stop_within_their_first_long_run() {
         search(
             &case.variant,
             SEED,
-            &*case.run,
+            &case.run,
             incident,
             &mut explanation,
             &|_, runs| {

@@ -40,7 +40,7 @@ pub struct Simulation {
 
 /// A simulation that has run to completion.
 pub(super) struct FinishedRun {
-    pub(super) session: Box<dyn Session>,
+    pub(super) session: Session,
     variant: Variant,
     seed: u64,
 }
@@ -79,12 +79,12 @@ impl Simulation {
     }
 
     /// Opens a session at the start of the run.
-    pub fn open(&self, seed: u64, keep: Keep) -> Box<dyn Session> {
+    pub fn open(&self, seed: u64, keep: Keep) -> Session {
         self.open_changed(self.scenario.clone(), seed, keep)
     }
 
     /// Opens a session for a modified scenario, with the same injected bug.
-    pub fn open_changed(&self, mut scenario: Scenario, seed: u64, keep: Keep) -> Box<dyn Session> {
+    pub fn open_changed(&self, mut scenario: Scenario, seed: u64, keep: Keep) -> Session {
         match self.bug {
             Some(Bug::Replication(planted)) => {
                 return seedbed_session::open_with_bug(
@@ -135,7 +135,7 @@ impl Simulation {
             Err(why) => Err(run.grade(
                 Status::Failed,
                 format!("The run did not finish: {why}."),
-                Story::timeline(run.session.as_ref()),
+                Story::timeline(&run.session),
             )),
         }
     }

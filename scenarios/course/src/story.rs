@@ -22,7 +22,7 @@ pub(super) struct Story {
 impl Story {
     /// Returns the checker's account of a violation, or the timeline if the guarantee was not
     /// violated.
-    pub(super) fn of_check(session: &dyn Session, check: CheckId) -> Self {
+    pub(super) fn of_check(session: &Session, check: CheckId) -> Self {
         let report = session.report();
         let Some(violation) = report.verdict(check).and_then(VerdictReport::violation) else {
             return Self::timeline(session);
@@ -46,7 +46,7 @@ impl Story {
     }
 
     /// Returns the timeline, focused on the event that best explains why a bound was missed.
-    pub(super) fn of_bound(session: &dyn Session, bound: &Bound) -> Self {
+    pub(super) fn of_bound(session: &Session, bound: &Bound) -> Self {
         let mut story = match bound.measure {
             "unserved-operations" => {
                 let unserved = session.operations().into_iter().find(|it| !it.is_ok());
@@ -61,7 +61,7 @@ impl Story {
     }
 
     /// Returns the timeline, focused on the slowest operation if operations were measured.
-    pub(super) fn of_measure(session: &dyn Session, subject: &Subject) -> Self {
+    pub(super) fn of_measure(session: &Session, subject: &Subject) -> Self {
         let Subject::Operations { function, load, .. } = subject else {
             return Self::timeline(session);
         };
@@ -74,7 +74,7 @@ impl Story {
         Self::around(session, slowest.as_ref(), "the slowest")
     }
 
-    fn of_failovers(session: &dyn Session) -> Self {
+    fn of_failovers(session: &Session) -> Self {
         let mut story = Self::timeline(session);
         if let Some(first) = session.outcome().failovers.first() {
             story.at_ms = first.elected_ms;
@@ -83,12 +83,12 @@ impl Story {
     }
 
     /// Lists the faults, failovers and operations of a run in chronological order.
-    pub(super) fn timeline(session: &dyn Session) -> Self {
+    pub(super) fn timeline(session: &Session) -> Self {
         Self::around(session, None, "")
     }
 
     /// Returns the timeline, with the `focus` operation marked by `label`.
-    pub(super) fn around(session: &dyn Session, focus: Option<&Operation>, label: &str) -> Self {
+    pub(super) fn around(session: &Session, focus: Option<&Operation>, label: &str) -> Self {
         let report = session.outcome();
         let operations = session.operations();
         let (labels, history) = (session.labels(), session.history());
@@ -205,6 +205,6 @@ fn time(ms: f64) -> String {
 
 /// Returns the timeline that a grade shows for a run. It is public for the integration tests.
 #[doc(hidden)]
-pub fn timeline(session: &dyn Session) -> String {
+pub fn timeline(session: &Session) -> String {
     Story::timeline(session).text
 }

@@ -233,7 +233,7 @@ fn explain(scenario: &Scenario, seed: Seed) -> String {
     run.run_to_end();
     let mut report = run.report();
     if let Some(incident) = run.incidents().first() {
-        let cause = why::trace(scenario, &*run, incident).cause;
+        let cause = why::trace(scenario, &run, incident).cause;
         let cause = Vec::from_iter(cause.iter().map(|line| &*line.text)).join(" ");
         report.cause = vec![format!(
             "These are suspects, which no rerun has confirmed. {cause}"

@@ -99,8 +99,8 @@ impl ServerHunt {
     }
 }
 
-/// Returns an executable that [`open_with_launcher`](seedbed_programs::native::open_with_launcher) and
-/// [`open_servers_with_launcher`](seedbed_programs::native::open_servers_with_launcher) accept. It is
+/// Returns an executable that 
+/// [`open_servers_with_launcher`](seedbed_programs::native::open_servers_with_launcher) accepts. It is
 /// in Cargo's target folder.
 pub fn launcher() -> &'static Path {
     Path::new(concat!(env!("OUT_DIR"), "/launcher"))

@@ -22,7 +22,7 @@ const OPERATIONS_MAX: usize = 100;
 /// Compares two finished runs. Comparing events and messages requires
 /// [`Keep::Everything`](super::Keep::Everything). This reads both traces, so cache the result
 /// instead of calling it for each frame.
-pub fn compare(left: &dyn Session, right: &dyn Session) -> ComparisonView {
+pub fn compare(left: &Session, right: &Session) -> ComparisonView {
     let reports = [left.outcome(), right.outcome()];
     let (first_difference, events) = events(left, right).unzip();
     ComparisonView {
@@ -85,7 +85,7 @@ fn guarantees(reports: &[Report; 2]) -> Vec<PairView> {
     rows
 }
 
-fn message_count(run: &dyn Session) -> Option<u64> {
+fn message_count(run: &Session) -> Option<u64> {
     run.events().next()?;
     Some(
         run.events()
@@ -177,7 +177,7 @@ fn cost(label: &str, unit: Unit, numbers: [Option<u64>; 2]) -> Option<PairView> 
     Some(row)
 }
 
-fn events(left: &dyn Session, right: &dyn Session) -> Option<(DifferenceView, Vec<PairView>)> {
+fn events(left: &Session, right: &Session) -> Option<(DifferenceView, Vec<PairView>)> {
     if left.digest() == right.digest() {
         return None;
     }
@@ -238,7 +238,7 @@ fn events(left: &dyn Session, right: &dyn Session) -> Option<(DifferenceView, Ve
 /// Counts the identical events at the start of two traces. This is needed when the events'
 /// descriptions match but their data, such as a written value, differs. Traces do not keep the
 /// data, so both runs are replayed.
-fn equal_contents_count(left: &dyn Session, right: &dyn Session) -> usize {
+fn equal_contents_count(left: &Session, right: &Session) -> usize {
     let mut runs = [left.fork(), right.fork()];
     runs.iter_mut().for_each(|run| run.seek(0));
     let (mut a, mut b, mut count) = (Vec::new(), Vec::new(), 0);

@@ -47,16 +47,16 @@ pub struct TellingBranch {
 /// # Errors
 /// Returns the difference if the two executions do not match.
 pub fn check(
-    mut one: Box<dyn Session>,
-    mut other: Box<dyn Session>,
+    mut one: Session,
+    mut other: Session,
 ) -> Result<Report, Box<Difference>> {
-    check_in_place(&mut *one, &mut *other)
+    check_in_place(&mut one, &mut other)
 }
 
 /// Like [`check`], but leaves the sessions to the caller.
 pub fn check_in_place(
-    one: &mut dyn Session,
-    other: &mut dyn Session,
+    one: &mut Session,
+    other: &mut Session,
 ) -> Result<Report, Box<Difference>> {
     let compared = lockstep::compare(
         |heard| one.step_hearing(heard),
@@ -101,14 +101,14 @@ pub fn irregularity(scenario: &Scenario, seed: Seed) -> Option<String> {
             forked.step_hearing(heard)
         },
     );
-    let difference = in_words(&*compared.err()?, &*plain);
+    let difference = in_words(&*compared.err()?, &plain);
     Some(format!(
         "a node shares state with its clones, as through an `Arc`, so running a fork changed the \
          run of seed {seed}. Keep that state in a `seedbed_search::Replayed`.\n{difference}"
     ))
 }
 
-fn in_words(divergence: &Divergence, session: &dyn Session) -> Difference {
+fn in_words(divergence: &Divergence, session: &Session) -> Difference {
     let branch = |branch: &Branch| TellingBranch {
         event: branch.event.map(|heard| session.tell(&heard)),
         payload: branch.event.map_or(0, |heard| heard.hash),

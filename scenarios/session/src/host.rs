@@ -19,7 +19,7 @@
 use std::panic::{AssertUnwindSafe, RefUnwindSafe, UnwindSafe};
 
 use bytes::Bytes;
-use seedbed_base::inspect::{Positions, Rest};
+use seedbed_base::inspect::Rest;
 use seedbed_base::kv;
 use seedbed_checkers::bounds::{RunSeen, Samples};
 use seedbed_checkers::checkers::interim::Losses;
@@ -368,18 +368,6 @@ impl Play {
         let mut nodes = self.plan.scenario.node_ids();
         self.is_idle =
             self.lifecycle.is_calm() && nodes.all(|id| matches!(rest(id), Some(Rest::Quiet(_))));
-    }
-
-    /// Behaves like [`settle_by`](Self::settle_by), but uses only the replicas' log positions.
-    #[deprecated(
-        note = "`settle_by` asks the nodes, which know more of themselves than how long their logs are"
-    )]
-    pub fn settle(&mut self, replicas: impl IntoIterator<Item = Option<Positions>>) {
-        let replicas: Vec<_> = replicas.into_iter().collect();
-        self.settle_by(|id| match replicas.get(id.index()) {
-            Some(positions) => positions.map(Positions::rest),
-            None => Some(Rest::IDLE),
-        });
     }
 
     /// Returns the report for the finished run.

@@ -40,7 +40,7 @@ struct Collector<'a> {
 }
 
 /// Returns the incidents of a finished run, sorted by event.
-pub(super) fn incidents(scenario: &Scenario, session: &dyn Session) -> Vec<Arc<IncidentView>> {
+pub(super) fn incidents(scenario: &Scenario, session: &Session) -> Vec<Arc<IncidentView>> {
     Recording::new(scenario, session).map_or_else(Vec::new, |run| incidents_of(&run))
 }
 

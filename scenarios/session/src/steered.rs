@@ -15,12 +15,11 @@ pub use super::driver::Bursts;
 use super::driver::Planned;
 use super::faults::FaultEntry;
 use super::plan::Plan;
-use super::run::Run;
 
 /// A finished run against an adversary.
 pub struct Hunted {
     /// The run, which cannot be rewound.
-    pub session: Box<dyn Session>,
+    pub session: Session,
     /// A scenario that gives the same run without the adversary.
     pub scenario: Scenario,
     /// The number of faults that had an effect.
@@ -31,8 +30,8 @@ pub struct Hunted {
     pub is_cut_short: bool,
 }
 
-fn open(scenario: Scenario, seed: Seed, planted: &dyn Any) -> Run {
-    let mut run = Run::new(
+fn open(scenario: Scenario, seed: Seed, planted: &dyn Any) -> Session {
+    let mut run = Session::new(
         Plan::new(
             Nodes::ALL,
             String::new(),
@@ -128,7 +127,7 @@ pub fn hunt(
         .splice(..0, triggered.strikes.into_iter().map(timed));
     scenario.messages.extend(fates.into_iter().map(|it| it.1));
     Hunted {
-        session: Box::new(run),
+        session: run,
         scenario,
         faults,
         kinds,
@@ -138,7 +137,7 @@ pub fn hunt(
 
 /// Runs until the first request, and returns the next millisecond. Real servers take seconds to form
 /// a cluster, and faults in that time would only keep them from being tested.
-fn first_request(run: &mut Run) -> Instant {
+fn first_request(run: &mut Session) -> Instant {
     while run.core_mut().1.lifecycle.history.is_empty() && run.step() {}
     let millis = run.core_mut().1.cluster.now().as_nanos() / 1_000_000;
     Instant::ZERO + Span::from_millis(millis + 1)
@@ -153,7 +152,7 @@ struct Triggered {
 }
 
 impl Triggered {
-    fn add(&mut self, run: &mut Run, strike: Strike) {
+    fn add(&mut self, run: &mut Session, strike: Strike) {
         let (number, faults) = (self.strikes.len(), &mut run.core_mut().1.lifecycle.faults);
         self.indexes.push(faults.len());
         faults.push(FaultEntry {
@@ -171,7 +170,7 @@ impl Triggered {
         self.strikes.push(strike);
     }
 
-    fn shorten(&mut self, run: &mut Run, strike: &Strike, until: Instant) {
+    fn shorten(&mut self, run: &mut Session, strike: &Strike, until: Instant) {
         let number = self.strikes.iter().rposition(|it| it == strike);
         let number = number.expect("the strike was made");
         if until < strike.until {
@@ -181,7 +180,7 @@ impl Triggered {
     }
 
     /// The ranks are those that the begins and ends will have in a file.
-    fn plan_end(&self, run: &mut Run, number: usize, at: Instant) {
+    fn plan_end(&self, run: &mut Session, number: usize, at: Instant) {
         plan_early(
             run,
             at,
@@ -191,7 +190,7 @@ impl Triggered {
     }
 }
 
-fn plan_early(run: &mut Run, at: Instant, rank: usize, planned: Planned) {
+fn plan_early(run: &mut Session, at: Instant, rank: usize, planned: Planned) {
     let agenda = &mut run.core_mut().1.lifecycle.driver.agenda;
     agenda.plan_early(at, rank as u32, planned);
 }

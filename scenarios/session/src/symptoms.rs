@@ -21,7 +21,7 @@ const OUTAGE_MIN: Span = Span::from_millis(100);
 /// The number of wrong keys that a summary names.
 const KEYS_MAX: usize = 3;
 
-pub(super) fn symptoms(plan: &Plan, core: &Core, run: &dyn Session) -> Vec<Arc<IncidentView>> {
+pub(super) fn symptoms(plan: &Plan, core: &Core, run: &Session) -> Vec<Arc<IncidentView>> {
     if plan.trace != TraceLevel::Full || !core.is_over() || core.lifecycle.is_over_limit() {
         return Vec::new();
     }
@@ -103,7 +103,7 @@ fn wrong_result(history: &History, query: &WrongQuery) -> Option<IncidentView> {
     })
 }
 
-fn missed_bound(run: &dyn Session, bound: &Bound) -> Option<IncidentView> {
+fn missed_bound(run: &Session, bound: &Bound) -> Option<IncidentView> {
     let entry = bound.entry();
     let number = run.measure(&[(entry, bound.subject.clone())]).ok()?[0]?;
     let limit = missed_limit(bound, number)?;

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::finished;
 
-fn document(session: &dyn Session) -> Value {
+fn document(session: &Session) -> Value {
     let text: String = chrome::lines(session).map(|line| line + "\n").collect();
     serde_json::from_str(&text).expect("one JSON document")
 }
@@ -51,7 +51,7 @@ fn runs() -> Vec<(&'static str, u64)> {
 #[test]
 fn events_have_the_fields_of_their_phase_and_come_in_order() {
     for (name, seed) in runs() {
-        let document = document(finished(name, seed).as_ref());
+        let document = document(&finished(name, seed));
         assert_eq!(document["displayTimeUnit"], "ns");
         let mut last = 0;
         for event in events(&document) {
@@ -83,7 +83,7 @@ fn events_have_the_fields_of_their_phase_and_come_in_order() {
 #[test]
 fn slices_have_durations_and_nest_on_their_threads() {
     for (name, seed) in runs() {
-        let document = document(finished(name, seed).as_ref());
+        let document = document(&finished(name, seed));
         let mut open: BTreeMap<(u64, u64), Vec<u64>> = BTreeMap::new();
         for slice in phase(&document, "X") {
             let (begin, took) = (nanos(&slice["ts"]), nanos(&slice["dur"]));
@@ -105,7 +105,7 @@ fn slices_have_durations_and_nest_on_their_threads() {
 fn every_flow_begins_once_and_ends_once_after_that_on_slices() {
     for (name, seed) in runs() {
         let session = finished(name, seed);
-        let document = document(session.as_ref());
+        let document = document(&session);
         let slices: Vec<_> = phase(&document, "X")
             .map(|slice| {
                 (
@@ -155,7 +155,7 @@ fn every_flow_begins_once_and_ends_once_after_that_on_slices() {
 
 #[test]
 fn every_process_and_thread_has_a_name() {
-    let document = document(finished("lag/crash-catch-up", 1).as_ref());
+    let document = document(&finished("lag/crash-catch-up", 1));
     let named = |what: &str| -> BTreeMap<(u64, u64), String> {
         let names = phase(&document, "M").filter(|event| event["name"] == what);
         names
@@ -190,7 +190,7 @@ fn every_process_and_thread_has_a_name() {
 
 #[test]
 fn faults_crashes_notes_and_anomalies_are_marked() {
-    let document_of = |name| document(finished(name, 1).as_ref());
+    let document_of = |name| document(&finished(name, 1));
     let crash = document_of("lag/crash-catch-up");
     let fault = |end: &str| {
         let mut ends = phase(&crash, end).filter(|event| event["cat"] == "fault");

@@ -21,7 +21,7 @@ fn between(from: u64, to: u64) -> Frame {
     }
 }
 
-fn drawn(session: &dyn Session, frame: Frame) -> String {
+fn drawn(session: &Session, frame: Frame) -> String {
     svg(session, frame, Theme::Auto).unwrap_or_else(|error| panic!("{error}"))
 }
 
@@ -95,7 +95,7 @@ fn every_scenario_gives_a_well_formed_picture_for_both_sorts_of_pages() {
                 to: None,
             };
             for frame in [Frame::Telling, whole, between(0, 1), between(400, 700)] {
-                let text = drawn(session.as_ref(), frame);
+                let text = drawn(&session, frame);
                 let document =
                     Document::parse(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
                 stays_inside(&document);
@@ -129,7 +129,7 @@ fn every_scenario_gives_a_well_formed_picture_for_both_sorts_of_pages() {
 fn fixed_themes_are_readable_by_renderers_that_know_no_variables() {
     let session = finished("ddia/5-3", 1);
     for (theme, ground) in [(Theme::Light, "#ffffff"), (Theme::Dark, "#14171d")] {
-        let text = svg(session.as_ref(), Frame::Telling, theme).expect("a picture");
+        let text = svg(&session, Frame::Telling, theme).expect("a picture");
         assert!(!text.contains("var(") && !text.contains("@media"));
         assert!(text.contains(&format!("class=\"paper\" fill=\"{ground}\"")));
     }
@@ -138,17 +138,17 @@ fn fixed_themes_are_readable_by_renderers_that_know_no_variables() {
 #[test]
 fn the_same_run_gives_the_same_bytes() {
     let [one, other] =
-        [(); 2].map(|()| drawn(finished("lag/generated-load", 3).as_ref(), Frame::Telling));
+        [(); 2].map(|()| drawn(&finished("lag/generated-load", 3), Frame::Telling));
     assert_eq!(one, other);
     assert_ne!(
         one,
-        drawn(finished("lag/generated-load", 4).as_ref(), Frame::Telling)
+        drawn(&finished("lag/generated-load", 4), Frame::Telling)
     );
 }
 
 #[test]
 fn a_stale_read_is_told_with_its_witness() {
-    let text = drawn(finished("ddia/5-3", 1).as_ref(), Frame::Telling);
+    let text = drawn(&finished("ddia/5-3", 1), Frame::Telling);
     let document = Document::parse(&text).expect("XML");
     // The picture numbers two operations, and the caption repeats both numbers.
     assert_eq!(of_class(&document, "badge").count(), 4);
@@ -183,14 +183,14 @@ fn a_stale_read_is_told_with_its_witness() {
 /// Most messages of this run take 50 ms or more, but the reads that prove the anomaly take 2 ms.
 #[test]
 fn waits_are_shortened_if_the_proof_has_quick_messages_among_slow_ones() {
-    let is_shortened = |name| drawn(&*finished(name, 1), Frame::Telling).contains('≈');
+    let is_shortened = |name| drawn(&finished(name, 1), Frame::Telling).contains('≈');
     assert!(is_shortened("ddia/9-6"));
     assert!(!is_shortened("ddia/5-3"));
 }
 
 #[test]
 fn a_quorum_read_is_not_labelled_with_one_replica() {
-    let picture = drawn(&*finished("ddia/9-6", 1), Frame::Telling);
+    let picture = drawn(&finished("ddia/9-6", 1), Frame::Telling);
     assert!(picture.contains(">read x → "), "{picture}");
     assert!(!picture.contains("read x at "), "{picture}");
     let preface = picture.find("went to several replicas");
@@ -200,7 +200,7 @@ fn a_quorum_read_is_not_labelled_with_one_replica() {
 
 #[test]
 fn the_write_that_a_proof_read_is_highlighted() {
-    let picture = drawn(&*finished("ddia/9-6", 1), Frame::Telling);
+    let picture = drawn(&finished("ddia/9-6", 1), Frame::Telling);
     assert!(picture.contains("or the write that it read"), "{picture}");
     assert!(
         !picture.contains("message of another operation"),
@@ -214,7 +214,7 @@ fn what_the_final_checks_found_can_be_drawn_around_too() {
     let findings = session.findings();
     let lost = findings.iter().position(|it| it.guarantee == "durability");
     let number = lost.expect("a lost write") + 1;
-    let text = drawn(session.as_ref(), Frame::Around(Around::Anomaly(number)));
+    let text = drawn(&session, Frame::Around(Around::Anomaly(number)));
     let document = Document::parse(&text).expect("XML");
     let texts = texts(&document);
     assert!(
@@ -237,7 +237,7 @@ fn a_small_picture_stays_as_it_is() {
     insta::assert_snapshot!(
         "ddia-5-3",
         svg(
-            finished("ddia/5-3", 1).as_ref(),
+            &finished("ddia/5-3", 1),
             Frame::Telling,
             Theme::Light
         )
@@ -248,7 +248,7 @@ fn a_small_picture_stays_as_it_is() {
 #[test]
 fn a_crash_is_a_hatched_stretch_and_what_is_lost_ends_in_a_cross() {
     let session = finished("lag/crash-catch-up", 1);
-    let text = drawn(session.as_ref(), between(495, 520));
+    let text = drawn(&session, between(495, 520));
     let document = Document::parse(&text).expect("XML");
     assert!(of_class(&document, "down").count() >= 1);
     assert!(of_class(&document, "fault").count() >= 1);
@@ -267,7 +267,7 @@ fn a_crash_is_a_hatched_stretch_and_what_is_lost_ends_in_a_cross() {
             .any(|text| text.starts_with("Faults: crash follower-1 (500.000 ms to"))
     );
     // An earlier window shows no sign of the fault.
-    let before = drawn(session.as_ref(), between(450, 490));
+    let before = drawn(&session, between(450, 490));
     for sign in ["class=\"down\"", "class=\"fault\"", "cross"] {
         let shapes = before.split("</style>").nth(1).expect("shapes");
         assert!(!shapes.contains(sign), "{sign}");
@@ -292,7 +292,7 @@ kind = "pause"
 node = "follower-1"
 "#;
     let session = finished_file("faults.toml", &format!("{text}{faults}"), 1);
-    let text = drawn(session.as_ref(), between(5, 40));
+    let text = drawn(&session, between(5, 40));
     let document = Document::parse(&text).expect("XML");
     let heights: Vec<&str> = of_class(&document, "fault")
         .filter_map(|node| node.attribute("height"))
@@ -315,12 +315,12 @@ node = "follower-1"
 #[test]
 fn a_busy_window_is_thinned_by_rule_and_says_so() {
     let session = finished("lag/crash-catch-up", 1);
-    let whole = drawn(session.as_ref(), Frame::Telling);
+    let whole = drawn(&session, Frame::Telling);
     assert!(whole.contains("operation are drawn, and all that were lost."));
     assert!(whole.contains("Omitted for lack of space:"));
     let busy = finished("lag/generated-load", 1);
     let text = drawn(
-        busy.as_ref(),
+        &busy,
         Frame::Between {
             from: None,
             to: None,
@@ -331,7 +331,7 @@ fn a_busy_window_is_thinned_by_rule_and_says_so() {
         .filter(|node| node.has_tag_name("path"))
         .count();
     assert_eq!(witness, 4 + 1, "what proves it is never left out");
-    let few = drawn(finished("ddia/5-3", 1).as_ref(), between(9, 20));
+    let few = drawn(&finished("ddia/5-3", 1), between(9, 20));
     assert!(
         !few.contains("are drawn"),
         "nothing is left out of a short window"
@@ -341,10 +341,10 @@ fn a_busy_window_is_thinned_by_rule_and_says_so() {
 #[test]
 fn windows_are_chosen_by_what_happened() {
     let session = finished("lag/crash-catch-up", 1);
-    let fault = choose(session.as_ref(), Frame::Around(Around::Fault(1))).expect("a fault");
+    let fault = choose(&session, Frame::Around(Around::Fault(1))).expect("a fault");
     assert!(fault.from < ms(500) && fault.from > ms(400), "{fault:?}");
     assert!(fault.to > ms(1_200) && fault.to < ms(1_400), "{fault:?}");
-    let whole = choose(session.as_ref(), Frame::Telling).expect("a run");
+    let whole = choose(&session, Frame::Telling).expect("a run");
     assert_eq!(
         (whole.from, whole.to),
         (Instant::ZERO, session.now()),
@@ -353,8 +353,8 @@ fn windows_are_chosen_by_what_happened() {
     let stale = finished("ddia/5-4", 1);
     let (first, third) = (Around::Anomaly(1), Around::Anomaly(3));
     let [first, third] =
-        [first, third].map(|one| choose(stale.as_ref(), Frame::Around(one)).expect("one"));
-    assert_eq!(choose(stale.as_ref(), Frame::Telling), Ok(first.clone()));
+        [first, third].map(|one| choose(&stale, Frame::Around(one)).expect("one"));
+    assert_eq!(choose(&stale, Frame::Telling), Ok(first.clone()));
     let findings = stale.findings();
     assert!(
         third
@@ -367,7 +367,7 @@ fn windows_are_chosen_by_what_happened() {
         from: Some(ms(990)),
         to: Some(ms(99_000)),
     };
-    let clipped = choose(stale.as_ref(), open).expect("the rest of the run");
+    let clipped = choose(&stale, open).expect("the rest of the run");
     assert_eq!(
         clipped.to,
         stale.now(),
@@ -379,7 +379,7 @@ fn windows_are_chosen_by_what_happened() {
 fn windows_that_make_no_sense_are_refused() {
     let session = finished("ddia/5-2", 1);
     let refused = |frame| {
-        choose(session.as_ref(), frame)
+        choose(&session, frame)
             .expect_err("a mistake")
             .to_string()
     };
@@ -397,14 +397,14 @@ fn windows_that_make_no_sense_are_refused() {
         "anomaly 1 was requested, but there is no anomaly in this run"
     );
     assert!(matches!(
-        choose(session.as_ref(), Frame::Around(Around::Fault(0))),
+        choose(&session, Frame::Around(Around::Fault(0))),
         Err(DrawError::NoSuchFault {
             wanted: 0,
             found: 0
         })
     ));
     let crash = finished("lag/crash-catch-up", 1);
-    let second = choose(crash.as_ref(), Frame::Around(Around::Fault(2))).expect_err("only one");
+    let second = choose(&crash, Frame::Around(Around::Fault(2))).expect_err("only one");
     assert_eq!(
         second.to_string(),
         "fault 2 was requested, but there is 1 fault in this run"
@@ -420,7 +420,7 @@ fn what_people_write_into_files_can_not_break_the_picture() {
         .replace("Sounds good!", "</text><script>&amp;\\u0007")
         .replace("A user makes a write", "<b>&\\\"");
     let session = finished_file("<&>.toml", &nasty, 1);
-    let text = drawn(session.as_ref(), Frame::Telling);
+    let text = drawn(&session, Frame::Telling);
     let document = Document::parse(&text).expect("XML");
     assert!(
         document
@@ -438,13 +438,13 @@ fn what_people_write_into_files_can_not_break_the_picture() {
 fn timelines_of_runs_show_the_culprit_and_the_faults() {
     let session = finished("ddia/5-3", 1);
     let text =
-        timeline::of_run(session.as_ref(), "ddia/5-3", None, Theme::Auto).expect("a picture");
+        timeline::of_run(&session, "ddia/5-3", None, Theme::Auto).expect("a picture");
     let document = Document::parse(&text).expect("XML");
     stays_inside(&document);
     assert_eq!(of_class(&document, "culprit").count(), 1);
     assert!(of_class(&document, "badge").count() >= 2);
     let session = finished("lag/crash-catch-up", 1);
-    let text = timeline::of_run(session.as_ref(), "crash", None, Theme::Dark).expect("a picture");
+    let text = timeline::of_run(&session, "crash", None, Theme::Dark).expect("a picture");
     let document = Document::parse(&text).expect("XML");
     stays_inside(&document);
     assert!(
@@ -453,7 +453,7 @@ fn timelines_of_runs_show_the_culprit_and_the_faults() {
             .any(|text| text.starts_with("Faults: crash"))
     );
     let found = session.findings().len();
-    let error = timeline::of_run(session.as_ref(), "crash", Some(found + 1), Theme::Dark);
+    let error = timeline::of_run(&session, "crash", Some(found + 1), Theme::Dark);
     let wanted = found + 1;
     assert_eq!(error, Err(DrawError::NoSuchAnomaly { wanted, found }));
 }
@@ -462,7 +462,7 @@ fn timelines_of_runs_show_the_culprit_and_the_faults() {
 fn long_waits_are_shortened_so_that_messages_slant() {
     let session = finished("ddia/5-10", 1);
     let steepest = |frame| {
-        let picture = drawn(&*session, frame);
+        let picture = drawn(&session, frame);
         let document = Document::parse(&picture).expect("XML");
         let widths = of_class(&document, "message").filter_map(|line| {
             let numbers = line.attribute("d")?.split(['M', 'L', ' ', ',']);
@@ -481,7 +481,7 @@ fn long_waits_are_shortened_so_that_messages_slant() {
 
 #[test]
 fn a_loss_is_labelled_where_it_happened_and_the_quorums_follow_the_diagram() {
-    let picture = drawn(&*finished("ddia/5-10", 1), Frame::Telling);
+    let picture = drawn(&finished("ddia/5-10", 1), Frame::Telling);
     let document = Document::parse(&picture).expect("XML");
     let y = |words: &str| {
         let mut nodes = document.descendants();
@@ -498,13 +498,13 @@ fn a_loss_is_labelled_where_it_happened_and_the_quorums_follow_the_diagram() {
 #[test]
 fn lanes_have_the_roles_of_the_window() {
     let run = finished("chain/removed-tail", 1);
-    let before = drawn(&*run, between(99, 112));
+    let before = drawn(&run, between(99, 112));
     assert!(before.contains(">middle<") && !before.contains("spare"));
-    assert!(drawn(&*run, between(99, 900)).contains(">middle → tail<"));
+    assert!(drawn(&run, between(99, 900)).contains(">middle → tail<"));
 }
 
 #[test]
 fn a_retry_by_a_service_belongs_to_its_request() {
-    let picture = drawn(&*finished("rpc/charged-twice", 1), between(98, 315));
+    let picture = drawn(&finished("rpc/charged-twice", 1), between(98, 315));
     assert!(picture.contains("its other effects") && !picture.contains("another operation"));
 }

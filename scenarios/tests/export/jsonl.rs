@@ -5,19 +5,20 @@ use std::collections::BTreeSet;
 
 use seedbed_session::Session;
 use seedbed_tools::export::jsonl;
+use seedbed_tools::recorded::RecordedRun;
 use serde_json::Value;
 
 use super::finished_file;
 
 const SCHEMA: &str = include_str!("../../../book/src/trace.schema.json");
 
-fn written(session: &dyn Session) -> String {
+fn written(session: &Session) -> String {
     jsonl::lines(session).map(|line| line + "\n").collect()
 }
 
 /// Returns a run with nearly every kind of event, including crashes, pauses, both kinds of cut, and
 /// loss.
-fn eventful() -> Box<dyn Session> {
+fn eventful() -> Session {
     let text = seedbed_model::catalog::find("lag/crash-catch-up")
         .expect("in the catalog")
         .text;
@@ -81,7 +82,7 @@ fn each_line_has_the_fields_that_the_schema_in_the_book_gives_its_kind() {
             .map(str::to_owned)
     };
     let mut unseen: BTreeSet<String> = listed.map(|it| kind(it).expect("a kind")).collect();
-    let text = written(eventful().as_ref());
+    let text = written(&eventful());
     for (index, line) in text.lines().enumerate() {
         let line: Value = serde_json::from_str(line).expect("JSON");
         let kind = if index == 0 {
@@ -115,7 +116,7 @@ fn each_line_has_the_fields_that_the_schema_in_the_book_gives_its_kind() {
 #[test]
 fn events_are_in_order_after_their_causes_and_name_nodes_of_the_header() {
     let session = eventful();
-    let text = written(session.as_ref());
+    let text = written(&session);
     let mut lines = text
         .lines()
         .map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
@@ -150,19 +151,6 @@ fn events_are_in_order_after_their_causes_and_name_nodes_of_the_header() {
 }
 
 #[test]
-#[allow(deprecated)]
-fn a_trace_that_is_read_back_is_written_unchanged() {
-    let text = written(eventful().as_ref());
-    let file = jsonl::read("run.jsonl", &text).unwrap_or_else(|error| panic!("{error}"));
-    let mut again = serde_json::to_string(&file.header).expect("JSON") + "\n";
-    for line in &file.events {
-        again += &(serde_json::to_string(line).expect("JSON") + "\n");
-    }
-    assert_eq!(again, text);
-}
-
-#[test]
-#[allow(deprecated)]
 fn the_reader_reports_each_mistake_with_its_position() {
     let text = [
         r#"{"format":"seedbed-trace","schema":2,"scenario":"s","title":"t","seed":1,"digest":"0","events":2,"ended_at_ns":9,"nodes":[{"name":"a","role":"client","site":""}]}"#,
@@ -170,7 +158,7 @@ fn the_reader_reports_each_mistake_with_its_position() {
         r#"{"event":2,"at_ns":7,"cause":1,"node":"a","kind":"hold","about":"x","peer":"a","text":""}"#,
     ]
     .join("\n");
-    assert!(jsonl::read("f", &text).is_ok());
+    assert!(RecordedRun::read("f", &text).is_ok());
     for (from, to, expected) in [
         (text.as_str(), "", "f:1:1: EOF"),
         ("seedbed-trace", "other", "f:1:2: expected a header"),
@@ -179,13 +167,9 @@ fn the_reader_reports_each_mistake_with_its_position() {
         (r#"nt":2"#, r#"nt":4"#, "f:3:2: expected event 2"),
         (":7", ":4", "f:3:12: expected a time of at least 5"),
         (r#"se":1"#, r#"se":2"#, "f:3:22: expected a cause before"),
-        ("hold", "held", "f:3:55: unknown variant `held`"),
-        ("hold", "drop", "f:3:43: a line of kind \"drop\" needs"),
-        ("hold", "note", "f:3:69: a line of kind \"note\" has no"),
-        (r#"de":"a""#, r#"de":null"#, "f:2:32: expected null"),
         (r#"er":"a""#, r#"er":"b""#, "f:3:69: expected a node"),
     ] {
-        let error = jsonl::read("f", &text.replacen(from, to, 1)).expect_err(expected);
+        let error = RecordedRun::read("f", &text.replacen(from, to, 1)).err().expect(expected);
         assert!(error.to_string().starts_with(expected), "{error}");
     }
 }

@@ -11,13 +11,13 @@ use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 
 /// Runs a scenario from the catalog to its end.
-fn finished(name: &str, seed: u64) -> Box<dyn Session> {
+fn finished(name: &str, seed: u64) -> Session {
     let text = catalog::find(name).expect("a scenario of the catalog").text;
     finished_file(name, text, seed)
 }
 
 /// Parses a scenario's text and runs it to its end.
-fn finished_file(name: &str, text: &str, seed: u64) -> Box<dyn Session> {
+fn finished_file(name: &str, text: &str, seed: u64) -> Session {
     let scenario = file::parse(name, text).unwrap_or_else(|errors| panic!("{errors}"));
     let mut session = session::open(name, scenario, Seed(seed), Keep::Everything);
     session.run_to_end();

@@ -12,7 +12,7 @@ pub(crate) fn run(text: &str, seed: u64) -> Report {
 }
 
 /// Runs a scenario to its end.
-pub(crate) fn finished(text: &str, seed: u64) -> Box<dyn Session> {
+pub(crate) fn finished(text: &str, seed: u64) -> Session {
     let scenario = file::parse("catalog.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
     let mut session = session::open("catalog.toml", scenario, Seed(seed), Keep::Everything);
     session.run_to_end();

@@ -15,7 +15,7 @@ use seedbed_view::view::{View, Window};
 /// A scenario variant and its run, in the form that the lab stores them.
 struct Branch {
     variant: Variant,
-    run: Box<dyn Session>,
+    run: Session,
     description: String,
 }
 
@@ -50,7 +50,7 @@ impl Branch {
             variant,
             description,
             at,
-        } = self.variant.apply(change, &*self.run)?;
+        } = self.variant.apply(change, &self.run)?;
         let mut run = variant.open(Seed(1), Keep::Everything);
         assert_eq!(at.is_none(), matches!(change, Change::Set(_)));
         if let Some(at) = at {

@@ -26,7 +26,7 @@ fn save(branch: Branch) -> Branch {
     } = branch.finished();
     let saved = Branch::of_text(
         &variant
-            .to_file("my run.toml", &*run, &[description], SavedAs::Pinned)
+            .to_file("my run.toml", &run, &[description], SavedAs::Pinned)
             .unwrap(),
     );
     let report = saved.run.outcome();
@@ -74,7 +74,7 @@ fn a_saved_branch_expects_what_it_does() {
 fn a_branch_saved_as_a_failing_test_passes_once_it_is_cured() {
     let Branch { variant, run, .. } = Branch::of("failover/lost-writes").finished();
     let text = variant
-        .to_file("red.toml", &*run, &[], SavedAs::Failing)
+        .to_file("red.toml", &run, &[], SavedAs::Failing)
         .unwrap();
     let status = |branch: Branch| branch.finished().run.outcome().exit_status();
     assert_eq!(status(Branch::of_text(&text)), 1);
@@ -84,7 +84,7 @@ fn a_branch_saved_as_a_failing_test_passes_once_it_is_cured() {
     assert_eq!(cured.run.outcome().exit_status(), 0, "{text}");
     let refusal = cured
         .variant
-        .to_file("red.toml", &*cured.run, &[], SavedAs::Failing);
+        .to_file("red.toml", &cured.run, &[], SavedAs::Failing);
     assert!(refusal.is_err(), "a run without a violation cannot fail");
 }
 
@@ -112,10 +112,10 @@ fn trends(rows: &[PairView]) -> Vec<Trend> {
 fn a_comparison_leads_with_what_the_change_repaired() {
     let left = Branch::of("ddia/5-3").finished();
     let right = left.change(&set("routing=leader")).finished();
-    let view = compare(&*left.run, &*right.run);
+    let view = compare(&left.run, &right.run);
     assert_eq!(view.guarantees[0].trend, Trend::Better);
     assert_eq!(
-        compare(&*right.run, &*left.run).guarantees[0].trend,
+        compare(&right.run, &left.run).guarantees[0].trend,
         Trend::Worse
     );
     let stale = view
@@ -139,7 +139,7 @@ fn a_comparison_leads_with_what_the_change_repaired() {
         trends(&view.operations),
         [Trend::Same, Trend::Different, Trend::Same]
     );
-    assert_eq!(compare(&*left.run, &*left.run).first_difference, None);
+    assert_eq!(compare(&left.run, &left.run).first_difference, None);
 }
 
 #[test]
@@ -148,12 +148,12 @@ fn a_comparison_finds_an_added_operation_and_a_changed_value() {
     let added = left.change(&left.operation("get 55555")).finished();
     let reworded = left.change(&set("step.1.value=Sounds fine!")).finished();
     let left = left.finished();
-    let rows = compare(&*left.run, &*added.run).operations;
+    let rows = compare(&left.run, &added.run).operations;
     assert_eq!(
         trends(&rows),
         [Trend::Same, Trend::Same, Trend::Different, Trend::Same]
     );
-    let view = compare(&*left.run, &*reworded.run);
+    let view = compare(&left.run, &reworded.run);
     assert_eq!(view.first_difference.unwrap().at, Instant::from_millis(10));
     assert_eq!(view.events[3].trend, Trend::Different);
 }
@@ -201,11 +201,11 @@ fn an_explanation_names_the_change_that_caused_the_anomaly() {
     let safe = Branch::of("ddia/5-3").change(&set("routing=leader")).at(5);
     let Branch { variant, run, .. } = safe.change(&from_now(&["routing=any-follower"])).finished();
     let (scenario, incident) = (variant.scenario(), &run.incidents()[0]);
-    let mut explanation = why::trace(scenario, &*run, incident);
+    let mut explanation = why::trace(scenario, &run, incident);
     why::confirm(
         &variant,
         Seed(1),
-        &*run,
+        &run,
         incident,
         &mut explanation,
         &|_, _| true,

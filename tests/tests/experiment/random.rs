@@ -72,7 +72,7 @@ fn check_case(case: u64) -> bool {
     if !branch.run.is_over() {
         return false;
     }
-    let (run, context) = (&*branch.run, format!("{name}: {changes:?}"));
+    let (run, context) = (&branch.run, format!("{name}: {changes:?}"));
     assert_eq!(run.measure(&[]).err(), None, "{context}");
     for incident in run.incidents().iter().take(3) {
         let story = why::trace(branch.variant.scenario(), run, incident).story;
@@ -81,7 +81,7 @@ fn check_case(case: u64) -> bool {
             "{context}"
         );
     }
-    let differs = compare(&*original.run, run).first_difference.is_some();
+    let differs = compare(&original.run, run).first_difference.is_some();
     assert_eq!(differs, original.run.digest() != run.digest(), "{context}");
 
     let saved = Branch::of_text(

@@ -132,7 +132,7 @@ fn examine(run: &Run) -> Result<Counts, String> {
     let scenario = parse(&run.text);
     let open = |keep| session::open("harm", scenario.clone(), Seed(run.number), keep);
     let mut session = open(Keep::Digest);
-    let harm = oracle::harm(run, &scenario, &mut *session);
+    let harm = oracle::harm(run, &scenario, &mut session);
     let report = session.outcome();
     let is_loss = |check: &str| LOSS_CHECKS.contains(&check);
     let verdicts = || {

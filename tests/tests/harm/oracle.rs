@@ -21,10 +21,10 @@ pub(super) enum Harm {
 
 /// Runs a session to its end, and returns the harm that its first writes had come to before any key
 /// was written again.
-pub(super) fn harm(run: &Run, scenario: &Scenario, session: &mut dyn Session) -> Harm {
+pub(super) fn harm(run: &Run, scenario: &Scenario, session: &mut Session) -> Harm {
     let cell = &CELLS[run.cell];
     session.run_until(QUIET);
-    let evidence = session.evidence().expect("a simulated run has evidence");
+    let evidence = session.evidence();
     let nodes = (0..scenario.replicas.len() as u32).map(NodeId);
     let nodes: Vec<_> = nodes.map(|it| evidence.rows(it)).collect();
     let operations = session.operations();

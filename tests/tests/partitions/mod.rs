@@ -68,7 +68,7 @@ fn edited(text: &str, assignments: &[&str]) -> Scenario {
 
 /// A finished run.
 struct Run {
-    session: Box<dyn Session>,
+    session: Session,
     /// Whether two running nodes ever owned one position at the same time.
     had_two_owners: bool,
     crashes: u64,
@@ -93,7 +93,7 @@ impl Run {
                     _ => {}
                 }
             }
-            had_two_owners |= may_have_gained && has_two_owners(&*session);
+            had_two_owners |= may_have_gained && has_two_owners(&session);
         }
         Self {
             session,
@@ -118,7 +118,7 @@ impl Run {
 }
 
 /// Looks at the table of partitions, which lists what each node itself believes it owns.
-fn has_two_owners(session: &dyn Session) -> bool {
+fn has_two_owners(session: &Session) -> bool {
     let sections = session.protocol_sections(Some(""));
     let map = sections.iter().find(|it| it.title == "Partition map");
     let table = map

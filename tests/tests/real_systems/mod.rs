@@ -90,7 +90,7 @@ impl Results {
             let mut run = open("experiment", scenario.clone(), Seed(seed), Keep::Digest);
             run.run_to_end();
             let report = run.report();
-            results.add(figure(experiment, &*run, &report), |check| {
+            results.add(figure(experiment, &run, &report), |check| {
                 report
                     .verdicts
                     .iter()
@@ -129,7 +129,7 @@ fn ended(operation: &Operation) -> f64 {
     seconds(operation.completed.as_ref().expect("it succeeded").at)
 }
 
-fn figure(experiment: &Value, run: &dyn Session, report: &Report) -> f64 {
+fn figure(experiment: &Value, run: &Session, report: &Report) -> f64 {
     let operations = run.operations();
     let successes = operations.iter().filter(|it| it.is_ok());
     let Some((session, name)) = text(&experiment["main"]).split_once('.') else {

@@ -266,7 +266,7 @@ fn a_jump_of_the_brokers_clock_does_not_change_the_delivery_delay() {
     let jump = "fault = [{ kind = 'clock-jump', node = 'q', by = '30s', at = '200ms' }]";
     let delay = |top| {
         measure(
-            &*run(&script(top, parts, &[(100, "api a")]), 1),
+            &run(&script(top, parts, &[(100, "api a")]), 1),
             "max-delivery-delay",
         )
     };
@@ -424,7 +424,7 @@ fn instance_time_does_not_depend_on_the_probes() {
             );
             let session = run(&script(&top, &parts, &[(100, "api.ping")]), 1);
             assert_eq!(
-                measure(&*session, "instance-time"),
+                measure(&session, "instance-time"),
                 3 * session.now().as_nanos()
             );
         }

@@ -161,8 +161,8 @@ impl Design {
         }
         if broken.is_empty() {
             totals.acknowledged += report.operations.ok;
-            totals.redeliveries += measure(&*session, "redeliveries");
-            totals.deduplicated += measure(&*session, "deduplicated");
+            totals.redeliveries += measure(&session, "redeliveries");
+            totals.deduplicated += measure(&session, "deduplicated");
         }
         broken
     }

@@ -15,7 +15,7 @@ fn a_cache_evicts_the_least_recently_used_and_expires_by_the_time_of_the_write()
         let keys = ["api k0", "api k1", "api k0", "api k2", "api k0", "api k1"];
         let text = script("", &parts, &Vec::from_iter((100..).step_by(100).zip(keys)));
         assert_violated(&text, &[]);
-        (measure(&*run(&text, 1), "cache-hit-rate") * 6 + 500) / 1_000
+        (measure(&run(&text, 1), "cache-hit-rate") * 6 + 500) / 1_000
     };
     assert_eq!(
         ["entries = 3", "entries = 2", "entries = 1", "ttl = '250ms'"].map(hits),

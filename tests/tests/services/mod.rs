@@ -29,14 +29,14 @@ fn under_load(statement: &str, seconds: u32, rest: &str) -> String {
     )
 }
 
-fn run(text: &str, seed: u64) -> Box<dyn Session> {
+fn run(text: &str, seed: u64) -> Session {
     let mut session = open_text(text, seed);
     session.run_to_end();
     session
 }
 
 /// Returns a measure of a finished run, in nanoseconds, thousandths or as a count.
-fn measure(session: &dyn Session, name: &str) -> u64 {
+fn measure(session: &Session, name: &str) -> u64 {
     let entry = bounds::find(name).unwrap();
     let subject = match entry.of {
         Measured::Operations(_) => Subject::Operations {

@@ -53,7 +53,7 @@ fn the_time_to_recover_does_not_include_the_timeouts_of_earlier_requests() {
     let text = mostly_reads(
         "client_timeout = '6s'\nservices.api.timeout = '6s'\nstores.db.timeout = '5s'",
     );
-    assert_eq!(super::measure(&*run(&text, 1), "recovery-time"), 0);
+    assert_eq!(super::measure(&run(&text, 1), "recovery-time"), 0);
 }
 
 /// An instance that crashes while it holds the lock of one key in 40.

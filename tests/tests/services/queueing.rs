@@ -64,9 +64,9 @@ fn check_queue(workers: u32, rate: u32, requests: u32, seeds: u32, tolerance: f6
     ];
     for seed in 1..=seeds {
         let session = run(&scenario(&services, rate, requests), seed.into());
-        assert_eq!(measure(&*session, "operations"), u64::from(requests));
+        assert_eq!(measure(&session, "operations"), u64::from(requests));
         for (name, unit, _, mean) in &mut figures {
-            *mean += measure(&*session, name) as f64 / *unit / f64::from(seeds);
+            *mean += measure(&session, name) as f64 / *unit / f64::from(seeds);
         }
     }
     for (name, _, formula, mean) in figures {
@@ -81,7 +81,7 @@ fn check_fan_out(requests: u32, tolerance: f64) {
         [cluster.services.api]\nhandlers.search = ['call leaf x100']\n\
         [cluster.services.leaf]\nhandlers.find = ['if 1%: compute 1s']";
     let session = run(&scenario(services, 10, requests), 1);
-    let slow = 1.0 - measure(&*session, "slo-attainment") as f64 / 1e3;
+    let slow = 1.0 - measure(&session, "slo-attainment") as f64 / 1e3;
     assert_close(
         "slow at a fan-out of 100",
         slow,

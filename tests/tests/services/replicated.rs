@@ -35,7 +35,7 @@ fn publishers_and_consumers_wait_for_the_in_sync_replicas() {
         let text = log(settings, FOLLOWERS_DOWN);
         let (counts, delay) = (
             report(&text).operations,
-            measure(&*run(&text, 1), "max-delivery-delay"),
+            measure(&run(&text, 1), "max-delivery-delay"),
         );
         assert_eq!(
             (counts.ok, counts.fail, delay > 1_000_000_000),

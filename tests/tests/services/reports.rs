@@ -81,7 +81,7 @@ fn the_highest_lag_includes_a_rewind() {
         cluster.services.worker.handlers.run = ['compute']\n\
         cluster.consumers.g = { topic = 'b', handler = 'worker', replay_at = '1950ms', commit_interval = '200ms' }";
     assert_eq!(
-        measure(&*run(&under_load("web.plan", 3, rest), 1), "max-lag"),
+        measure(&run(&under_load("web.plan", 3, rest), 1), "max-lag"),
         20
     );
 }

@@ -15,7 +15,7 @@ fn compute_takes_the_usual_durations_and_a_slow_node_takes_longer() {
             1,
         );
         assert_eq!(session.outcome().warnings, [""; 0]);
-        measure(&*session, "latency-mean") / 1_000 - 2_000
+        measure(&session, "latency-mean") / 1_000 - 2_000
     };
     assert_eq!(micros("", "0.5ms"), 500);
     assert_eq!(micros("", "0.2m"), 12_000_000);

@@ -14,8 +14,8 @@ fn slow_message(kind: &str, work: &str, consumer: &str) -> (u64, u64) {
     );
     let session = run(&text, 1);
     (
-        measure(&*session, "effects"),
-        measure(&*session, "rebalances"),
+        measure(&session, "effects"),
+        measure(&session, "rebalances"),
     )
 }
 
@@ -42,7 +42,7 @@ fn a_queue_deletes_the_messages_that_outlive_its_retention() {
              cluster.services.worker.handlers.run = ['effect email in db']\n\
              cluster.consumers.g = {{ topic = 'jobs', handler = 'worker' }}"
         );
-        measure(&*run(&under_load("web.plan", 10, &rest), 1), "effects")
+        measure(&run(&under_load("web.plan", 10, &rest), 1), "effects")
     };
     assert_eq!(effects("8s"), 100);
     // Four of the six seconds are lost, to within one tick of the broker.

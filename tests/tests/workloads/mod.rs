@@ -323,7 +323,7 @@ fn branches_keep_the_program_and_its_processes_end_with_the_last_run() {
             "client_timeout=200ms".to_owned(),
             "network.delay=3ms".to_owned(),
         ]);
-        let branch = variant.apply(&change, &*run).unwrap().variant;
+        let branch = variant.apply(&change, &run).unwrap().variant;
         assert_eq!(
             failures(&branch.open(Seed(1), Keep::Digest).report()),
             [""; 0]

@@ -193,11 +193,7 @@ pub(super) fn by_name(path: Option<&Path>) -> ImageFormat {
 }
 
 /// Opens a run, and returns it with a title for its pictures.
-fn open(
-    env: &Environment,
-    run: &RunArgs,
-    keep: Keep,
-) -> anyhow::Result<(Box<dyn Session>, String)> {
+fn open(env: &Environment, run: &RunArgs, keep: Keep) -> anyhow::Result<(Session, String)> {
     let source = env.find(&run.scenario.name)?;
     let (name, (text, scenario)) = (source.name(), env.read(&source)?);
     let seed = run.seed.or_of_file(&text);
@@ -209,14 +205,14 @@ fn open(
 fn picture_of_run(env: &Environment, run: &RunArgs, frame: Frame) -> anyhow::Result<Picture> {
     let (mut session, _) = open(env, run, Keep::Everything)?;
     session.run_to_end();
-    Ok(draw::picture_of_run(session.as_ref(), frame)?)
+    Ok(draw::picture_of_run(&session, frame)?)
 }
 
 /// Draws the replicated logs of a run at the given time.
 fn logs(env: &Environment, run: &RunArgs, at: Instant) -> anyhow::Result<Picture> {
     let (mut session, _) = open(env, run, Keep::Digest)?;
     session.run_until(at);
-    Ok(draw::picture_of_sections(session.as_ref()))
+    Ok(draw::picture_of_sections(&session))
 }
 
 /// Draws the versions of a key in a run, from its first write to its last.
@@ -242,7 +238,7 @@ fn timeline(env: &Environment, run: &RunArgs, around: Option<Around>) -> anyhow:
     };
     let (mut session, title) = open(env, run, Keep::Digest)?;
     session.run_to_end();
-    let picture = draw::timeline::picture_of_run(session.as_ref(), &title, wanted)?;
+    let picture = draw::timeline::picture_of_run(&session, &title, wanted)?;
     Ok(picture)
 }
 

@@ -31,7 +31,7 @@ pub(super) fn pin(env: &Environment, source: &Source, seed: SeedArgs) -> anyhow:
     let variant = Variant::parse_among(env.protocols_for(source), &name, &text)?;
     let mut run = variant.open(Seed(seed), Keep::Digest);
     run.run_to_end();
-    let pinned = match variant.pinned(&*run) {
+    let pinned = match variant.pinned(&run) {
         Ok(pinned) => pinned,
         Err(reason) => {
             print(&format!(

@@ -162,9 +162,15 @@ pub(super) fn supply(
         .map(|it| variable(it))
         .collect::<anyhow::Result<_>>()?;
     let (path, arguments) = (options.bin.as_deref(), &options.bin_arguments[..]);
+    let launcher = native::own_launcher();
     let program = match (path, &options.servers[..]) {
-        (Some(path), []) => native::open_with_variables(path, arguments, variables, options.tier),
-        (_, servers) => native::open_servers(servers, path.map(|it| (it, arguments)), variables),
+        (Some(path), []) => native::open(launcher, path, arguments, variables, options.tier),
+        (_, servers) => native::open_servers_with_launcher(
+            launcher,
+            servers,
+            path.map(|it| (it, arguments)),
+            variables,
+        ),
     };
     let program = program.map_err(|problem| anyhow!("the program {problem}"))?;
     if let Some(reason) = program.fallback_reason() {

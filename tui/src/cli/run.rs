@@ -92,7 +92,7 @@ pub(super) fn run(env: &Environment, options: &Options) -> anyhow::Result<Exit> 
     session.run_to_end();
     let report = session.report();
     if let Some(file) = trace_file {
-        file.write(|out| trace::write(out, options.trace_format, session.as_ref()))?;
+        file.write(|out| trace::write(out, options.trace_format, &session))?;
     }
     if let Some(file) = history_file {
         let history = session.history();
@@ -102,7 +102,7 @@ pub(super) fn run(env: &Environment, options: &Options) -> anyhow::Result<Exit> 
                 .try_for_each(|line| writeln!(out, "{line}"))
         })?;
     }
-    source.print(&*session, report, options)
+    source.print(&session, report, options)
 }
 
 /// Runs a scenario twice and returns whether the runs match. Prints the difference if they do not.

@@ -64,7 +64,7 @@ impl Configured {
     /// runs the original scenario for comparison.
     pub(super) fn print(
         &self,
-        finished: &dyn Session,
+        finished: &Session,
         mut report: Report,
         options: &run::Options,
     ) -> anyhow::Result<Exit> {
@@ -89,9 +89,7 @@ impl Configured {
         } else {
             why::explain_file(&mut report, &self.scenario, Some(&self.text), &open, &lab);
         }
-        if let Some(evidence) = finished.evidence()
-            && let Some(backtrace) = evidence.backtrace()
-        {
+        if let Some(backtrace) = finished.evidence().backtrace() {
             output::tell(&format!("The node's backtrace:\n{backtrace}"));
         }
         let warnings = &mut report.warnings;

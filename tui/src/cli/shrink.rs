@@ -197,7 +197,7 @@ fn program_cause(name: &str, scenario: &Scenario, seed: Seed) -> String {
     let mut run = session::open(name, scenario.clone(), seed, Keep::Everything);
     run.run_to_end();
     run.incidents().first().map_or(String::new(), |incident| {
-        let cause = why::trace(scenario, &*run, incident).cause;
+        let cause = why::trace(scenario, &run, incident).cause;
         let lines = cause.iter().map(|it| format!("  {}\n", it.text));
         format!("\nThe messages show:\n{}", String::from_iter(lines))
     })

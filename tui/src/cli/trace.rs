@@ -18,11 +18,7 @@ pub(super) enum TraceFormat {
 }
 
 /// Writes the trace of a run.
-pub(super) fn write(
-    out: &mut dyn Write,
-    format: TraceFormat,
-    session: &dyn Session,
-) -> io::Result<()> {
+pub(super) fn write(out: &mut dyn Write, format: TraceFormat, session: &Session) -> io::Result<()> {
     match format {
         TraceFormat::Jsonl => write_lines(out, jsonl::lines(session)),
         TraceFormat::Chrome => write_lines(out, chrome::lines(session)),

@@ -193,7 +193,7 @@ fn a_saved_branch_stands_alone_and_still_withholds() {
     let saved = variant
         .to_file(
             "saved.toml",
-            &*run,
+            &run,
             &[],
             seedbed_explain::experiment::SavedAs::Pinned,
         )

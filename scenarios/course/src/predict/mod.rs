@@ -420,7 +420,7 @@ fn observe(
     question: &Question,
     run: &FinishedRun,
 ) -> Result<(Response, Story), Grade> {
-    let (session, target) = (run.session.as_ref(), &question.target);
+    let (session, target) = (&run.session, &question.target);
     let unanswerable = |why: &str| {
         let message = format!("the exercise has a question without an answer: {why}");
         let problem = Problem::new(question.span.clone(), message);

@@ -180,7 +180,7 @@ impl Variant {
     }
 
     /// Opens a new run of this variant.
-    pub fn open(&self, seed: Seed, keep: Keep) -> Box<dyn Session> {
+    pub fn open(&self, seed: Seed, keep: Keep) -> Session {
         self.open_changed(self.scenario().clone(), seed, keep)
     }
 
@@ -190,7 +190,7 @@ impl Variant {
         scenario: Scenario,
         seed: Seed,
         keep: Keep,
-    ) -> Box<dyn Session> {
+    ) -> Session {
         seedbed_session::open_with_nodes(self.nodes, &self.name, scenario, seed, keep, &())
     }
 
@@ -199,7 +199,7 @@ impl Variant {
     ///
     /// # Errors
     /// Returns a one-line reason if the change is not possible.
-    pub fn apply(&self, change: &Change, run: &dyn Session) -> Result<Applied, String> {
+    pub fn apply(&self, change: &Change, run: &Session) -> Result<Applied, String> {
         let point = || BranchPoint::new(self, run);
         match change {
             Change::Set(assignments) => Ok(Applied {
@@ -323,22 +323,22 @@ impl Variant {
 
 /// Returns a description of each timed change that had nothing to act on, for example because
 /// another change has since moved the message that it targeted.
-pub fn ineffective_changes(run: &dyn Session) -> &[String] {
-    run.evidence().map_or(&[], |it| it.change_warnings())
+pub fn ineffective_changes(run: &Session) -> &[String] {
+    run.evidence().change_warnings()
 }
 
 /// The moment at which a timed change takes effect.
 struct BranchPoint<'a> {
     variant: &'a Variant,
     /// The run, after every event that precedes the change.
-    run: Box<dyn Session>,
+    run: Session,
     view: View,
     /// The time of the change, measured from the start of the run.
     at: Span,
 }
 
 impl<'a> BranchPoint<'a> {
-    fn new(variant: &'a Variant, run: &dyn Session) -> Result<Self, String> {
+    fn new(variant: &'a Variant, run: &Session) -> Result<Self, String> {
         let mut run = run.fork();
         let mut at = Span::ZERO;
         if run.position() > 0 {
@@ -354,7 +354,7 @@ impl<'a> BranchPoint<'a> {
         if run.is_over() {
             return Err("the run is over; go back first".to_owned());
         }
-        let view = plain_view(&*run);
+        let view = plain_view(&run);
         Ok(Self {
             variant,
             run,
@@ -390,7 +390,7 @@ impl<'a> BranchPoint<'a> {
     }
 }
 
-fn plain_view(run: &dyn Session) -> View {
+fn plain_view(run: &Session) -> View {
     run.view(Window::plain(run.now(), run.now()))
 }
 

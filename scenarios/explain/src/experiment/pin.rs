@@ -24,7 +24,7 @@ impl Variant {
     ///
     /// # Errors
     /// Returns the reason if the run stays undecided, or if the file cannot be edited.
-    pub fn pinned(&self, finished: &dyn Session) -> Result<Self, String> {
+    pub fn pinned(&self, finished: &Session) -> Result<Self, String> {
         let seed = Seed(finished.outcome().seed);
         let mut pinned = self.with_seed(seed)?.expecting(finished)?;
         let mut round = 1;
@@ -48,7 +48,7 @@ impl Variant {
     ///
     /// # Errors
     /// Returns the reason if the run violates nothing, or if the file cannot be edited.
-    pub fn failing(&self, finished: &dyn Session) -> Result<Self, String> {
+    pub fn failing(&self, finished: &Session) -> Result<Self, String> {
         let report = finished.outcome();
         let violated = Vec::from_iter(report.violations().map(|(check, _)| check));
         if violated.is_empty() {
@@ -76,7 +76,7 @@ impl Variant {
     }
 
     /// Corrects the expectations that `finished` does not meet, and adds those that it lacks.
-    fn expecting(&self, finished: &dyn Session) -> Result<Self, String> {
+    fn expecting(&self, finished: &Session) -> Result<Self, String> {
         let report = finished.outcome();
         // The report lists the checks first.
         let (of_checks, of_bounds) =
@@ -109,7 +109,7 @@ impl Variant {
     }
 
     /// Returns the table that records a verdict, or that accepts the harm which left it undecided.
-    fn new_table(&self, verdict: &VerdictReport, run: &dyn Session) -> Option<Table> {
+    fn new_table(&self, verdict: &VerdictReport, run: &Session) -> Option<Table> {
         let is_in_catalog = checkers::find(verdict.check.name).is_some();
         let expected = match (&verdict.result, accepting_measure(verdict.check.name)) {
             (CheckResult::Violated(_), _) => ExpectedVerdict::Violated,
@@ -124,7 +124,7 @@ impl Variant {
         Some(expectation_table(verdict.check.expecting(expected)))
     }
 
-    fn bound_at_its_value(&self, measure: &'static str, run: &dyn Session) -> Option<Table> {
+    fn bound_at_its_value(&self, measure: &'static str, run: &Session) -> Option<Table> {
         let entry = bounds::find(measure).expect("it is in the catalog");
         let bound = Bound {
             measure,
@@ -179,7 +179,7 @@ const REMOVE: &str = "=";
 
 /// Returns the suffix of an assignment that changes a bound's violated limit to the measured value,
 /// or `None` if there is no measured value.
-fn widen(bound: &Bound, finished: &dyn Session) -> Option<String> {
+fn widen(bound: &Bound, finished: &Session) -> Option<String> {
     let measure = |subject| finished.measure(&[(bound.entry(), subject)]).ok()?[0];
     let mut value = measure(bound.subject.clone())?;
     if let Some(other) = &bound.times_that_of {

@@ -34,7 +34,7 @@ impl Variant {
     pub fn to_file(
         &self,
         path: &str,
-        finished: &dyn Session,
+        finished: &Session,
         changes: &[String],
         form: SavedAs,
     ) -> Result<String, String> {

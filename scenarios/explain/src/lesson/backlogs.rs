@@ -16,7 +16,7 @@ const PROMPT: Span = Span::from_millis(15);
 
 /// Returns a plot for each follower that falls behind, and the replicas' lanes among `nodes`.
 pub(super) fn of(
-    finished: &dyn Session,
+    finished: &Session,
     view: &View,
     nodes: &[Lane],
     unit: Unit,
@@ -71,7 +71,7 @@ pub(super) fn of(
 }
 
 fn plot(
-    finished: &dyn Session,
+    finished: &Session,
     follower: &LagSeries,
     unit: Unit,
     time: &dyn Fn(usize) -> Instant,

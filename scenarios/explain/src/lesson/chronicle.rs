@@ -24,7 +24,7 @@ const SILENCE_MIN: Span = Span::from_millis(100);
 /// Returns the chronicle of a run that was opened with [`Keep::Everything`](seedbed_session::Keep).
 pub fn chronicle(
     scenario: &Scenario,
-    finished: &dyn Session,
+    finished: &Session,
     story: &Story,
     script: Option<&Script>,
 ) -> Chronicle {
@@ -69,7 +69,7 @@ fn disk_lane(scenario: &Scenario, end: Instant) -> Option<Lane> {
 }
 
 /// Returns a lane for the longest time for which flushes and merges occupied an LSM replica.
-fn longest_compaction(scenario: &Scenario, finished: &dyn Session, view: &View) -> Option<Lane> {
+fn longest_compaction(scenario: &Scenario, finished: &Session, view: &View) -> Option<Lane> {
     let is_lsm = |replica: &Replica| replica.storage.engine == EngineKind::Lsm;
     let mut replicas = view.nodes.iter().zip(&scenario.replicas);
     let (node, _) = replicas.find(|(_, replica)| is_lsm(replica))?;
@@ -101,7 +101,7 @@ fn trouble_lane(name: &str, from: Instant, to: Instant, words: &str) -> Lane {
 /// Keeps the lanes of the nodes that have periods, and of replicas that can answer reads alone. It
 /// adds the roles and the shares of the reads, which explain a run's throughput.
 fn with_roles(
-    finished: &dyn Session,
+    finished: &Session,
     view: &View,
     history: &History,
     nodes: Vec<Lane>,
@@ -150,7 +150,7 @@ fn with_roles(
 
 /// Returns a lane for each node, with the periods in which it leads, runs a long read, is
 /// paused or is down.
-fn node_lanes(finished: &dyn Session, view: &View, history: &History) -> Vec<Lane> {
+fn node_lanes(finished: &Session, view: &View, history: &History) -> Vec<Lane> {
     let mut lanes = Vec::from_iter(view.nodes.iter().map(|node| Lane {
         name: node.name.clone(),
         usual: Some("up".to_owned()),

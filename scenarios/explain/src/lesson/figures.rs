@@ -107,7 +107,7 @@ pub(super) struct Answer {
 impl Figures {
     /// Measures a finished run. `about` is the scenario whose expectations say what matters. Runs
     /// that will be compared must use the same one.
-    pub fn of(finished: &dyn Session, about: &Scenario) -> Self {
+    pub fn of(finished: &Session, about: &Scenario) -> Self {
         let (report, history) = (finished.outcome(), finished.history());
         let position = |check| about.expectations.iter().position(|it| it.id() == check);
         let mut verdicts = Vec::from_iter(report.verdicts.iter().map(|it| Verdict {
@@ -173,7 +173,7 @@ impl Figures {
     /// Like [`of`](Self::of) for `original`, with the lesson's `subject` in a run of `changed`.
     #[doc(hidden)]
     pub fn with_subject(
-        finished: &dyn Session,
+        finished: &Session,
         subject: &[String],
         original: &Scenario,
         changed: &Scenario,
@@ -399,7 +399,7 @@ fn answers(history: &History) -> impl Iterator<Item = Answer> {
 }
 
 /// Returns the value of each key that a step has written, if all replicas that have it agree.
-fn final_values(finished: &dyn Session, history: &History) -> impl Iterator<Item = Answer> {
+fn final_values(finished: &Session, history: &History) -> impl Iterator<Item = Answer> {
     let updates = scripted(history).filter(|it| it.is_update() && !it.executes());
     let keys = SortedSet::from_iter(updates.map(|it| &*it.key));
     keys.into_iter().take(KEYS_MAX).filter_map(|key| {

@@ -16,7 +16,7 @@ pub struct People {
 
 impl People {
     /// Gathers the clients of a run.
-    pub fn of(run: &dyn Session) -> Self {
+    pub fn of(run: &Session) -> Self {
         let history = run.history();
         let nodes = run.view(Window::plain(run.now(), run.now())).nodes;
         let statements = history

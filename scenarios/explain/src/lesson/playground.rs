@@ -13,7 +13,7 @@ const OPERATIONS_MAX: usize = 200;
 
 /// Returns the run's engine after the operations and crashes so far, or `None` if a playground
 /// cannot show this run.
-pub fn playground_of(scenario: &Scenario, run: &dyn Session) -> Option<Playground> {
+pub fn playground_of(scenario: &Scenario, run: &Session) -> Option<Playground> {
     let [replica] = &scenario.replicas[..] else {
         return None;
     };

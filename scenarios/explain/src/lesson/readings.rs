@@ -18,7 +18,7 @@ pub(super) struct Reader<'a> {
     original: &'a Scenario,
     /// The scenario that has run.
     scenario: &'a Scenario,
-    session: &'a dyn Session,
+    session: &'a Session,
     pub(super) history: History,
 }
 
@@ -50,7 +50,7 @@ impl<'a> Reader<'a> {
     pub(super) fn new(
         original: &'a Scenario,
         scenario: &'a Scenario,
-        session: &'a dyn Session,
+        session: &'a Session,
     ) -> Self {
         let history = session.history();
         Self {

@@ -63,7 +63,7 @@ pub struct Scene {
 /// A finished run, which was opened with [`Keep::Everything`](seedbed_session::Keep).
 struct Run<'a> {
     scenario: &'a Scenario,
-    session: &'a dyn Session,
+    session: &'a Session,
     story: &'a Story,
     reader: Reader<'a>,
     /// The node of each role that a moment has named so far.
@@ -81,7 +81,7 @@ impl Script {
     pub fn follow(
         lesson: &Presentation,
         scenario: &Scenario,
-        finished: &dyn Session,
+        finished: &Session,
         story: &Story,
     ) -> Result<Self, String> {
         let answer = lesson.answer.as_ref().ok_or("the lesson has no answer")?;
@@ -131,7 +131,7 @@ impl Script {
 /// Lists the first events of each kind at which a lesson can stop, with the fields that select them.
 pub fn anchors(
     scenario: &Scenario,
-    finished: &dyn Session,
+    finished: &Session,
     story: &Story,
 ) -> Vec<(Instant, String, String)> {
     let run = Run::new(scenario, finished, story);
@@ -217,7 +217,7 @@ pub fn anchors(
 }
 
 impl<'a> Run<'a> {
-    fn new(scenario: &'a Scenario, session: &'a dyn Session, story: &'a Story) -> Self {
+    fn new(scenario: &'a Scenario, session: &'a Session, story: &'a Story) -> Self {
         Self {
             scenario,
             session,

@@ -28,26 +28,26 @@ pub struct Story {
 
 impl Story {
     /// Returns only the [`incidents`](Self::incidents) of a run's story.
-    pub fn incidents_of(finished: &dyn Session) -> Vec<Arc<IncidentView>> {
+    pub fn incidents_of(finished: &Session) -> Vec<Arc<IncidentView>> {
         Some(finished.incidents())
             .filter(|it| !it.is_empty())
             .unwrap_or_else(|| finished.symptoms())
     }
 
     /// Gathers the story of a run that was opened with [`Keep::Everything`](seedbed_session::Keep).
-    pub fn of(finished: &dyn Session) -> Self {
+    pub fn of(finished: &Session) -> Self {
         Self::with_symptoms(finished, finished.symptoms())
     }
 
     /// Like [`of`](Self::of), for a run whose bounds are not requirements.
     #[doc(hidden)]
-    pub fn without_bounds(finished: &dyn Session) -> Self {
+    pub fn without_bounds(finished: &Session) -> Self {
         let mut symptoms = finished.symptoms();
         symptoms.retain(|symptom| symptom.kind != IncidentKind::MissedBound);
         Self::with_symptoms(finished, symptoms)
     }
 
-    fn with_symptoms(finished: &dyn Session, symptoms: Vec<Arc<IncidentView>>) -> Self {
+    fn with_symptoms(finished: &Session, symptoms: Vec<Arc<IncidentView>>) -> Self {
         let incidents = finished.incidents();
         let mut stops = finished.story();
         let mut counts: SortedMap<String, usize> = SortedMap::new();
@@ -92,7 +92,7 @@ impl Story {
     }
 
     /// Traces the cause of the first incident, and adds it to that incident's stop.
-    pub fn add_cause(&mut self, scenario: &Scenario, finished: &dyn Session) {
+    pub fn add_cause(&mut self, scenario: &Scenario, finished: &Session) {
         let Some(first) = self.incidents.first() else {
             return;
         };
@@ -113,7 +113,7 @@ impl Story {
 /// No checker reports a symptom, so no rerun can confirm the explanation.
 pub fn explain_symptom(
     scenario: &Scenario,
-    finished: &dyn Session,
+    finished: &Session,
     incident: &IncidentView,
 ) -> Option<ExplanationView> {
     match incident.kind {

@@ -27,7 +27,7 @@ impl SubjectReadings {
         claims: &[String],
         original: &Scenario,
         changed: &Scenario,
-        finished: &dyn Session,
+        finished: &Session,
     ) -> Self {
         let reader = Reader::new(original, changed, finished);
         let (mut subject, mut ends) = (Self::default(), Vec::new());

@@ -21,8 +21,8 @@ pub struct EffectTally {
 
 impl EffectTally {
     /// Adds the finished run of `seed`.
-    pub fn add(&self, seed: u64, run: &dyn Session) {
-        let Some(inputs) = run.evidence().and_then(|it| it.input_effects()) else {
+    pub fn add(&self, seed: u64, run: &Session) {
+        let Some(inputs) = run.evidence().input_effects() else {
             return;
         };
         let mut first_seeds = self

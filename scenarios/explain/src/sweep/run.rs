@@ -17,8 +17,8 @@ pub(super) const ENDS: &str = "the run comes to its end";
 const SAME: &str = "the same seed gives the same run";
 
 /// A function that opens a session at the start of the run for a given seed.
-pub trait Opener: Fn(u64) -> Box<dyn Session> + Sync {}
-impl<F: Fn(u64) -> Box<dyn Session> + Sync> Opener for F {}
+pub trait Opener: Fn(u64) -> Session + Sync {}
+impl<F: Fn(u64) -> Session + Sync> Opener for F {}
 
 /// Whether each seed is run once, or twice to check that the run is deterministic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -128,7 +128,7 @@ fn run_unguarded(
 ) -> SeedResult {
     let mut session = open(seed);
     let compared = (repeat == Repeat::Compare)
-        .then(|| determinism::check_in_place(&mut *session, &mut *open(seed)));
+        .then(|| determinism::check_in_place(&mut session, &mut open(seed)));
     let (mut report, difference) = match compared {
         Some(Ok(report)) => (report, None),
         compared => {
@@ -140,7 +140,7 @@ fn run_unguarded(
             (session.outcome(), compared.and_then(Result::err))
         }
     };
-    effects.add(seed, session.as_ref());
+    effects.add(seed, &session);
     settings.apply_to(&mut report);
     let mut line = FileLine::new(&report, &session.history());
     if difference.is_some() {

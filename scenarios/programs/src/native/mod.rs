@@ -70,20 +70,18 @@ pub fn beside_nodes<T>(work: impl FnOnce() -> T) -> T {
     exact::beside_nodes(work)
 }
 
-/// Checks that a command can be started, and returns it as a program.
+/// Returns this executable, if it has called [`run_launcher_if_requested`].
+pub fn own_launcher() -> Option<&'static Path> {
+    LAUNCHER.get().map(PathBuf::as_path)
+}
+
+/// Checks that a command can be started, and returns it as a program. `launcher` is an executable
+/// that calls [`run_launcher_if_requested`], and `variables` are added to the program's environment.
 ///
 /// Without a `tier`, it chooses the exact tier if that works on this system, and otherwise the
 /// recorded tier. The error is always [`Problem::CannotStart`].
 pub fn open(
-    command: &Path,
-    arguments: &[String],
-    tier: Option<Tier>,
-) -> Result<Arc<dyn Program>, Problem> {
-    open_with_variables(command, arguments, Vec::new(), tier)
-}
-
-/// Works like [`open`], and adds variables to the program's environment.
-pub fn open_with_variables(
+    launcher: Option<&Path>,
     command: &Path,
     arguments: &[String],
     variables: Vec<(OsString, OsString)>,
@@ -91,25 +89,14 @@ pub fn open_with_variables(
 ) -> Result<Arc<dyn Program>, Problem> {
     let mut launch = Launch::find(command, arguments).map_err(Problem::CannotStart)?;
     launch.variables.extend(variables);
-    prepare(LAUNCHER.get().map(PathBuf::as_path), launch.into(), tier)
+    prepare(launcher, launch.into(), tier)
 }
 
 /// Returns a program whose nodes run the [`Servers`](crate::Servers) that they are started with. It
-/// needs the exact tier.
+/// needs the exact tier, and so a `launcher`. The crate `seedbed-servers` supplies one for tests.
 ///
 /// Each of `programs` is `PROGRAM` or `NAME=PROGRAM`, and no other is ever started. `adapter` is the
 /// command and the arguments of the user's own adapter. The error is always [`Problem::CannotStart`].
-pub fn open_servers(
-    programs: &[String],
-    adapter: Option<(&Path, &[String])>,
-    variables: Vec<(OsString, OsString)>,
-) -> Result<Arc<dyn Program>, Problem> {
-    let launcher = LAUNCHER.get().map(PathBuf::as_path);
-    open_servers_with_launcher(launcher, programs, adapter, variables)
-}
-
-/// Works like [`open_servers`] for callers without their own `main`, such as tests. `launcher` is an
-/// executable that calls [`run_launcher_if_requested`]. The crate `seedbed-servers` supplies one.
 pub fn open_servers_with_launcher(
     launcher: Option<&Path>,
     programs: &[String],
@@ -124,18 +111,6 @@ pub fn open_servers_with_launcher(
         variables,
     };
     prepare(launcher, commands, Some(Tier::Exact))
-}
-
-/// Works like [`open`] for callers without their own `main`, such as tests. `launcher` is an
-/// executable that calls [`run_launcher_if_requested`].
-pub fn open_with_launcher(
-    launcher: Option<&Path>,
-    command: &Path,
-    arguments: &[String],
-    tier: Option<Tier>,
-) -> Result<Arc<dyn Program>, Problem> {
-    let launch = Launch::find(command, arguments).map_err(Problem::CannotStart)?;
-    prepare(launcher, launch.into(), tier)
 }
 
 fn prepare(

@@ -145,7 +145,7 @@ impl KeyHistory {
         let finals = self.states.clone();
         let mut replay = run.session.fork();
         replay.seek_event(events.start);
-        let start = replay.evidence().expect("a fork has what its session has");
+        let start = replay.evidence();
         self.read_all(start);
         let mut seen = start.event_count();
         let updates_end = run
@@ -155,7 +155,7 @@ impl KeyHistory {
             .map_or(events.start, |it| run.reply(it).event);
         let mut spent = 0;
         while replay.step() {
-            let now = replay.evidence().expect("a fork has what its session has");
+            let now = replay.evidence();
             for event in run.between(EventId(seen + 1), EventId(now.event_count())) {
                 if event.took().is_some() && run.is_replica(event.node) {
                     self.observe(run, now, event, position);
@@ -183,7 +183,7 @@ impl KeyHistory {
         self
     }
 
-    fn read_all(&mut self, now: &dyn Evidence) {
+    fn read_all(&mut self, now: Evidence<'_>) {
         for index in 0..self.states.len() {
             let node = NodeId(index as u32);
             let value = self.read(now, node);
@@ -197,7 +197,7 @@ impl KeyHistory {
     }
 
     /// Reads the key from a replica. The outer `Option` is `None` if the replica cannot be read.
-    fn read(&mut self, now: &dyn Evidence, node: NodeId) -> Option<Option<Value>> {
+    fn read(&mut self, now: Evidence<'_>, node: NodeId) -> Option<Option<Value>> {
         if let Some(value) = now.value(node, &self.key) {
             self.cost += COPY_COST;
             return Some(value);
@@ -218,7 +218,7 @@ impl KeyHistory {
     fn observe(
         &mut self,
         run: &Recording<'_>,
-        now: &dyn Evidence,
+        now: Evidence<'_>,
         handler: TraceEvent,
         position: u64,
     ) {

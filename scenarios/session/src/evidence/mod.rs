@@ -47,96 +47,30 @@ use super::leadership::LeaderTerms;
 pub use super::leadership::Succession;
 use super::{Session, contents, events};
 
-/// Random access to a run at its current position. This is not a stable interface.
-pub trait Evidence {
-    /// Returns the number of events so far.
-    fn event_count(&self) -> u64;
-    /// Returns an event, if the trace stores it.
-    fn event(&self, event: EventId) -> Option<TraceEvent>;
-    /// Returns the first event at or after the given time.
-    fn first_event_at(&self, at: Instant) -> EventId;
-    /// Returns the number of findings that online checkers have made so far.
-    fn finding_count(&self) -> usize;
+/// Random access to a run at its current position.
+#[derive(Clone, Copy)]
+pub struct Evidence<'a>(pub(super) &'a Core);
 
-    /// Returns the verdicts of a finished run.
-    fn verdicts(&self) -> &[Verdict] {
-        &[]
-    }
-
+impl<'a> Evidence<'a> {
     /// Returns whether a node is an arbiter that cannot appoint a leader yet.
-    fn is_waiting_to_appoint(&self, _node: NodeId) -> bool {
-        false
-    }
-
-    /// Returns the event at which an invariant was violated, or at which a node panicked.
-    fn violation_event(&self, _check: &str) -> Option<EventId> {
-        None
-    }
-
-    /// Returns the backtrace of the panic that ended the run, if one was captured.
-    fn backtrace(&self) -> Option<String> {
-        None
-    }
-    /// Returns a replica's log positions, if it is up and has a log.
-    fn positions(&self, node: NodeId) -> Option<Positions>;
-    /// Returns the latest epoch that a replica knows of, if it is up and its protocol has epochs.
-    fn epoch(&self, node: NodeId) -> Option<u64>;
-    /// Returns a hash of a replica's data, if its protocol maintains one.
-    fn data_hash(&self, node: NodeId) -> Option<u64>;
-    /// Returns a replica's data, read from a copy, or `None` if the replica is down or its disk
-    /// fails.
-    fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>>;
-    /// Returns one key's value on a replica, which is much cheaper than reading its
-    /// [rows](Self::rows). The outer `Option` is `None` if the key cannot be read by itself.
-    fn value(&self, _node: NodeId, _key: &str) -> Option<Option<Value>> {
-        None
-    }
-    /// Returns what a node stores under a key, or `None` if it is down or cannot be read.
-    fn stored(&self, node: NodeId, key: &str) -> Option<StoredValue>;
-    /// Returns a node's role, if it is up.
-    fn role(&self, node: NodeId) -> Option<Role>;
-    /// Returns the invocation, timer, boot or fault with which an event's chain of causes began.
-    fn origin(&self, event: EventId) -> EventId;
-    /// See [`Hosted::places_keys`](seedbed_model::cluster::Hosted::places_keys).
-    fn places_keys(&self) -> bool;
-    /// See [`Hosted::replicas_of`](seedbed_model::cluster::Hosted::replicas_of).
-    fn replicas_of(&self, key: &str, at: Span) -> Vec<NodeId>;
-    /// Returns the meaning of an event, if it is a note about a hint or a tombstone.
-    fn repair_note(&self, event: EventId) -> Option<&RepairNote>;
-    /// Returns the notes that are [evidence](seedbed_model::cluster::Hosted::is_evidence), in order.
-    fn notes(&self) -> Vec<(EventId, &dyn Any)>;
-    /// Returns what the family's checks found out about the violations, if they keep that.
-    fn clues(&self) -> Option<&dyn Any> {
-        None
-    }
-    /// Returns the contents of the message with this send event, if its protocol keeps them.
-    fn contents(&self, send: EventId) -> Option<&dyn Contents>;
-    /// Returns the leadership terms so far.
-    fn terms(&self) -> LeaderTerms<'_>;
-    /// Returns the differences between the replicas at the end of the run.
-    fn divergence(&self) -> Option<&Divergence>;
-    /// Returns a warning for each scheduled change so far that had nothing to act on.
-    fn change_warnings(&self) -> &[String];
-    /// Returns whether each fault, link and message rule had an effect, if the run came to its end.
-    fn input_effects(&self) -> Option<&[(Input, bool)]>;
-}
-
-impl Evidence for Core {
-    fn is_waiting_to_appoint(&self, node: NodeId) -> bool {
-        let process = self.cluster.process(node);
+    pub fn is_waiting_to_appoint(self, node: NodeId) -> bool {
+        let process = self.0.cluster.process(node);
         (process.and_then(|it| it.seeking(&|_| String::new())?.waits_for)).is_some()
     }
 
-    fn verdicts(&self) -> &[Verdict] {
-        self.final_verdicts.as_ref().map_or(&[], |it| it)
+    /// Returns the verdicts of a finished run.
+    pub fn verdicts(self) -> &'a [Verdict] {
+        self.0.final_verdicts.as_ref().map_or(&[], |it| it)
     }
 
-    fn violation_event(&self, check: &str) -> Option<EventId> {
-        Some(self.violation_events.iter().find(|it| it.0 == check)?.1)
+    /// Returns the event at which an invariant was violated, or at which a node panicked.
+    pub fn violation_event(self, check: &str) -> Option<EventId> {
+        Some(self.0.violation_events.iter().find(|it| it.0 == check)?.1)
     }
 
-    fn backtrace(&self) -> Option<String> {
-        match self.lifecycle.ending()? {
+    /// Returns the backtrace of the panic that ended the run, if one was captured.
+    pub fn backtrace(self) -> Option<String> {
+        match self.0.lifecycle.ending()? {
             super::lifecycle::Ending::Panicked(panic) => {
                 panic.backtrace.as_ref().map(ToString::to_string)
             }
@@ -144,50 +78,63 @@ impl Evidence for Core {
         }
     }
 
-    fn clues(&self) -> Option<&dyn Any> {
-        Some(self.clues.as_deref()?)
+    /// Returns what the family's checks found out about the violations, if they keep that.
+    pub fn clues(self) -> Option<&'a dyn Any> {
+        Some(self.0.clues.as_deref()?)
     }
 
-    fn event_count(&self) -> u64 {
-        self.cluster.trace().count()
+    /// Returns the number of events so far.
+    pub fn event_count(self) -> u64 {
+        self.0.cluster.trace().count()
     }
 
-    fn event(&self, event: EventId) -> Option<TraceEvent> {
-        let record = self.cluster.trace().get(event)?;
-        Some(events::trace_event(self, event, record))
+    /// Returns an event, if the trace stores it.
+    pub fn event(self, event: EventId) -> Option<TraceEvent> {
+        let record = self.0.cluster.trace().get(event)?;
+        Some(events::trace_event(self.0, event, record))
     }
 
-    fn first_event_at(&self, at: Instant) -> EventId {
-        self.cluster.trace().first_at(at)
+    /// Returns the first event at or after the given time.
+    pub fn first_event_at(self, at: Instant) -> EventId {
+        self.0.cluster.trace().first_at(at)
     }
 
-    fn finding_count(&self) -> usize {
-        self.anomalies.len()
+    /// Returns the number of findings that online checkers have made so far.
+    pub fn finding_count(self) -> usize {
+        self.0.anomalies.len()
     }
 
-    fn positions(&self, node: NodeId) -> Option<Positions> {
-        self.cluster.process(node)?.positions()
+    /// Returns a replica's log positions, if it is up and has a log.
+    pub fn positions(self, node: NodeId) -> Option<Positions> {
+        self.0.cluster.process(node)?.positions()
     }
 
-    fn epoch(&self, node: NodeId) -> Option<u64> {
-        self.cluster.process(node)?.following()?.epoch
+    /// Returns the latest epoch that a replica knows of, if it is up and its protocol has epochs.
+    pub fn epoch(self, node: NodeId) -> Option<u64> {
+        self.0.cluster.process(node)?.following()?.epoch
     }
 
-    fn data_hash(&self, node: NodeId) -> Option<u64> {
-        self.cluster.process(node)?.held()
+    /// Returns a hash of a replica's data, if its protocol maintains one.
+    pub fn data_hash(self, node: NodeId) -> Option<u64> {
+        self.0.cluster.process(node)?.held()
     }
 
-    fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>> {
-        let (mut process, mut disk) = self.cluster.copy_node(node)?;
+    /// Returns a replica's data, read from a copy, or `None` if the replica is down or its disk
+    /// fails.
+    pub fn rows(self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>> {
+        let (mut process, mut disk) = self.0.cluster.copy_node(node)?;
         process.contents(&mut disk)
     }
 
-    fn value(&self, node: NodeId, key: &str) -> Option<Option<Value>> {
-        values::read(&*self.cluster, node, key)
+    /// Returns one key's value on a replica, which is much cheaper than reading its
+    /// [rows](Self::rows). The outer `Option` is `None` if the key cannot be read by itself.
+    pub fn value(self, node: NodeId, key: &str) -> Option<Option<Value>> {
+        values::read(&*self.0.cluster, node, key)
     }
 
-    fn stored(&self, node: NodeId, key: &str) -> Option<StoredValue> {
-        let (mut process, mut disk) = self.cluster.copy_node(node)?;
+    /// Returns what a node stores under a key, or `None` if it is down or cannot be read.
+    pub fn stored(self, node: NodeId, key: &str) -> Option<StoredValue> {
+        let (mut process, mut disk) = self.0.cluster.copy_node(node)?;
         let key = Bytes::copy_from_slice(key.as_bytes());
         // Some nodes can only list all their rows.
         process.value(&mut disk, &key).or_else(|| {
@@ -198,59 +145,70 @@ impl Evidence for Core {
         })
     }
 
-    fn role(&self, node: NodeId) -> Option<Role> {
-        Some(self.cluster.process(node)?.status().role)
+    /// Returns a node's role, if it is up.
+    pub fn role(self, node: NodeId) -> Option<Role> {
+        Some(self.0.cluster.process(node)?.status().role)
     }
 
-    fn origin(&self, event: EventId) -> EventId {
-        self.causal_index.origin(event)
+    /// Returns the invocation, timer, boot or fault with which an event's chain of causes began.
+    pub fn origin(self, event: EventId) -> EventId {
+        self.0.causal_index.origin(event)
     }
 
-    fn places_keys(&self) -> bool {
-        self.cluster.places_keys()
+    /// See [`Hosted::places_keys`](seedbed_model::cluster::Hosted::places_keys).
+    pub fn places_keys(self) -> bool {
+        self.0.cluster.places_keys()
     }
 
-    fn replicas_of(&self, key: &str, at: Span) -> Vec<NodeId> {
-        self.cluster.replicas_of(key, at)
+    /// See [`Hosted::replicas_of`](seedbed_model::cluster::Hosted::replicas_of).
+    pub fn replicas_of(self, key: &str, at: Span) -> Vec<NodeId> {
+        self.0.cluster.replicas_of(key, at)
     }
 
-    fn repair_note(&self, event: EventId) -> Option<&RepairNote> {
-        let notes = &self.repair_notes;
+    /// Returns the meaning of an event, if it is a note about a hint or a tombstone.
+    pub fn repair_note(self, event: EventId) -> Option<&'a RepairNote> {
+        let notes = &self.0.repair_notes;
         let (noted, note) = notes.get(notes.partition_point(|(noted, _)| *noted < event))?;
         (*noted == event).then_some(note)
     }
 
-    fn notes(&self) -> Vec<(EventId, &dyn Any)> {
-        let notes = self.evidence_notes.iter();
+    /// Returns the notes that are [evidence](seedbed_model::cluster::Hosted::is_evidence), in order.
+    pub fn notes(self) -> Vec<(EventId, &'a dyn Any)> {
+        let notes = self.0.evidence_notes.iter();
         notes.map(|(event, note)| (*event, &**note as _)).collect()
     }
 
-    fn contents(&self, send: EventId) -> Option<&dyn Contents> {
-        self.cluster.contents(send)
+    /// Returns the contents of the message with this send event, if its protocol keeps them.
+    pub fn contents(self, send: EventId) -> Option<&'a dyn Contents> {
+        self.0.cluster.contents(send)
     }
 
-    fn terms(&self) -> LeaderTerms<'_> {
-        LeaderTerms::new(&self.leadership)
+    /// Returns the leadership terms so far.
+    pub fn terms(self) -> LeaderTerms<'a> {
+        LeaderTerms::new(&self.0.leadership)
     }
 
-    fn divergence(&self) -> Option<&Divergence> {
-        self.divergence.as_deref()
+    /// Returns the differences between the replicas at the end of the run.
+    pub fn divergence(self) -> Option<&'a Divergence> {
+        self.0.divergence.as_deref()
     }
 
-    fn change_warnings(&self) -> &[String] {
-        &self.changes.warnings
+    /// Returns a warning for each scheduled change so far that had nothing to act on.
+    pub fn change_warnings(self) -> &'a [String] {
+        &self.0.changes.warnings
     }
 
-    fn input_effects(&self) -> Option<&[(Input, bool)]> {
-        self.input_effects.as_deref()
+    /// Returns whether each fault, link and message rule had an effect, if the run came to its end.
+    pub fn input_effects(self) -> Option<&'a [(Input, bool)]> {
+        self.0.input_effects.as_deref()
     }
 }
 
 /// A finished run with its full trace.
 pub struct Recording<'a> {
     pub scenario: &'a Scenario,
-    pub session: &'a dyn Session,
-    pub evidence: &'a dyn Evidence,
+    pub session: &'a Session,
+    pub evidence: Evidence<'a>,
     pub history: History,
     /// The faults that began during the run.
     pub faults: Vec<FaultView>,
@@ -262,8 +220,8 @@ pub struct Recording<'a> {
 
 impl<'a> Recording<'a> {
     /// Creates a recording, or returns `None` if the session keeps no trace.
-    pub fn new(scenario: &'a Scenario, session: &'a dyn Session) -> Option<Self> {
-        let evidence = session.evidence()?;
+    pub fn new(scenario: &'a Scenario, session: &'a Session) -> Option<Self> {
+        let evidence = session.evidence();
         let last = evidence.event(EventId(evidence.event_count()))?;
         let mut faults = session.view(Window::plain(last.at, last.at)).faults;
         faults.retain(|fault| fault.id.is_some());
@@ -384,7 +342,7 @@ impl<'a> Recording<'a> {
     pub fn epoch(&self, node: NodeId, event: EventId) -> Option<u64> {
         let mut replay = self.session.fork();
         replay.seek_event(event);
-        replay.evidence()?.epoch(node)
+        replay.evidence().epoch(node)
     }
 
     /// Returns the sends, notes and replies of a handler.

@@ -55,7 +55,7 @@ impl Band {
     }
 
     /// Reads the band's value and its node's role, and records any change.
-    fn observe(&mut self, now: &dyn Evidence, when: When, origin: EventId) {
+    fn observe(&mut self, now: Evidence<'_>, when: When, origin: EventId) {
         if let Some(role) = now.role(self.node)
             && self.roles.last().is_none_or(|(_, last)| *last != role)
         {
@@ -114,14 +114,14 @@ pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
 
     let mut replay = run.session.fork();
     replay.seek_event(scope.first);
-    let start = replay.evidence().expect("a fork has what its session has");
+    let start = replay.evidence();
     for band in &mut bands {
         band.observe(start, When::START, EventId::OUTSIDE);
     }
     let (mut seen, mut reads) = (start.event_count(), 0);
     let mut fingerprints = vec![None; run.scenario.node_count()];
     while seen < scope.last.0 && reads < READS_MAX && replay.step() {
-        let now = replay.evidence().expect("a fork has what its session has");
+        let now = replay.evidence();
         let events = run.between(EventId(seen + 1), EventId(now.event_count()));
         for handler in events.filter(|event| event.took().is_some() && nodes.contains(&event.node))
         {

@@ -51,7 +51,7 @@ struct Builder<'a> {
 pub(super) fn view(
     plan: &Plan,
     core: &Core,
-    session: &dyn Session,
+    session: &Session,
     story: &StoryScope<'_>,
 ) -> Option<ValuesView> {
     let anomaly = sections::anomaly::find(plan, core, &mut ViewCache::default());

@@ -32,7 +32,7 @@ const NO_OPERATION: u32 = u32::MAX;
 
 impl Causes {
     pub(super) fn new(
-        session: &dyn Session,
+        session: &Session,
         operations: &[Operation],
         focus: Option<&AnomalyView>,
     ) -> Self {

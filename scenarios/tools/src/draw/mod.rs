@@ -79,18 +79,12 @@ pub struct Chosen {
 
 /// Draws the sections of a run, including its replicated logs, at the session's current position.
 /// Returns an SVG document.
-pub fn sections(session: &dyn Session, theme: Theme) -> String {
+pub fn sections(session: &Session, theme: Theme) -> String {
     picture_of_sections(session).svg(theme)
 }
 
-/// An earlier name of [`sections()`], which draws the replicated logs with the other sections.
-#[deprecated(note = "use `sections`")]
-pub fn logs(session: &dyn Session, theme: Theme) -> String {
-    sections(session, theme)
-}
-
 /// Draws the sections of a run at the session's current position, as a [`Picture`].
-pub fn picture_of_sections(session: &dyn Session) -> Picture {
+pub fn picture_of_sections(session: &Session) -> Picture {
     let view = session.view(Window::plain(session.now(), session.now()));
     sections::picture(&view, &session.protocol_sections(None))
 }
@@ -105,7 +99,7 @@ pub fn sections_of(view: &View) -> Picture {
 ///
 /// # Errors
 /// Returns an error if the requested `Frame` is not valid for this run.
-pub fn svg(session: &dyn Session, frame: Frame, theme: Theme) -> Result<String, DrawError> {
+pub fn svg(session: &Session, frame: Frame, theme: Theme) -> Result<String, DrawError> {
     Ok(picture_of_run(session, frame)?.svg(theme))
 }
 
@@ -113,7 +107,7 @@ pub fn svg(session: &dyn Session, frame: Frame, theme: Theme) -> Result<String, 
 ///
 /// # Errors
 /// Returns an error if the requested `Frame` is not valid for this run.
-pub fn picture_of_run(session: &dyn Session, frame: Frame) -> Result<Picture, DrawError> {
+pub fn picture_of_run(session: &Session, frame: Frame) -> Result<Picture, DrawError> {
     let Chosen { from, to, focus } = choose(session, frame)?;
     let mut scene = scene::gather(session, (from, to), focus);
     if !matches!(frame, Frame::Between { .. }) {

@@ -20,7 +20,7 @@ pub(crate) const LANES_MAX: usize = 24;
 
 /// Collects the facts of a run between two instants. `focus` is the violation to explain.
 pub(super) fn gather(
-    session: &dyn Session,
+    session: &Session,
     (from, to): (Instant, Instant),
     focus: Option<Arc<AnomalyView>>,
 ) -> Scene {
@@ -89,7 +89,7 @@ pub(super) fn gather(
 }
 
 /// Replaces the lanes' present roles with those that they had at the start and the end of the window.
-fn show_roles_in_window(scene: &mut Scene, session: &dyn Session) {
+fn show_roles_in_window(scene: &mut Scene, session: &Session) {
     let mut replay = session.fork();
     let [first, last] = [scene.from, scene.to].map(|at| {
         let at = at.min(session.now());
@@ -120,7 +120,7 @@ fn names_a_replica(proof: &AnomalyView, operations: &[Operation], labels: &NodeL
 /// order. If there are too many nodes, those least relevant to the window are dropped.
 fn choose_lanes(
     scene: &mut Scene,
-    session: &dyn Session,
+    session: &Session,
     view: &View,
     operations: &[Operation],
     causes: &Causes,
@@ -175,7 +175,7 @@ fn centre(lanes: &mut Vec<Lane>, replica: NodeId) {
 
 fn add_events(
     scene: &mut Scene,
-    session: &dyn Session,
+    session: &Session,
     view: &View,
     lane_of: &SortedMap<NodeId, usize>,
     causes: &Causes,

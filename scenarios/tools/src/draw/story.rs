@@ -9,7 +9,7 @@ const CROWDED_NOTES: usize = 24;
 
 /// Leaves out the notes that the report's timeline lacks, the messages that belong to no operation,
 /// and the retries of a lost message.
-pub(super) fn reduce(scene: &mut Scene, session: &dyn Session) {
+pub(super) fn reduce(scene: &mut Scene, session: &Session) {
     if scene.notes.len() < CROWDED_NOTES {
         return;
     }

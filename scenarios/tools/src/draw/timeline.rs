@@ -19,7 +19,7 @@ use super::{DrawError, Picture, Theme};
 /// # Errors
 /// Returns an error if the run has no anomaly with this number.
 pub fn of_run(
-    session: &dyn Session,
+    session: &Session,
     title: &str,
     wanted: Option<usize>,
     theme: Theme,
@@ -32,7 +32,7 @@ pub fn of_run(
 /// # Errors
 /// Returns an error if the run has no anomaly with this number.
 pub fn picture_of_run(
-    session: &dyn Session,
+    session: &Session,
     title: &str,
     wanted: Option<usize>,
 ) -> Result<Picture, DrawError> {
@@ -66,7 +66,7 @@ pub fn picture_of_run(
 }
 
 /// Converts a run's faults to marks on its history.
-fn faults_of_run(session: &dyn Session) -> Vec<FaultMark> {
+fn faults_of_run(session: &Session) -> Vec<FaultMark> {
     let window = Window::plain(session.now(), session.now());
     let history = session.history();
     let moment = |at: Instant| Moment {

@@ -124,7 +124,7 @@ pub(crate) fn between(
 ///
 /// # Errors
 /// Returns an error if the requested `Frame` is not valid for this run.
-pub fn choose(session: &dyn Session, frame: Frame) -> Result<Chosen, DrawError> {
+pub fn choose(session: &Session, frame: Frame) -> Result<Chosen, DrawError> {
     let findings = session.findings();
     let ended_at = session.now();
     match frame {
@@ -168,7 +168,7 @@ fn checked(chosen: Chosen, ended_at: Instant) -> Result<Chosen, DrawError> {
     Ok(chosen)
 }
 
-fn begun_faults(session: &dyn Session) -> Vec<FaultView> {
+fn begun_faults(session: &Session) -> Vec<FaultView> {
     let window = Window::plain(session.now(), session.now());
     let faults = session.view(window).faults.into_iter();
     faults.filter(|fault| fault.id.is_some()).collect()
@@ -176,7 +176,7 @@ fn begun_faults(session: &dyn Session) -> Vec<FaultView> {
 
 /// Returns a window that covers the witness's operations with a small margin. It also covers any
 /// messages that they caused and that arrive soon afterwards.
-fn around_anomaly(session: &dyn Session, finding: &Arc<AnomalyView>) -> Chosen {
+fn around_anomaly(session: &Session, finding: &Arc<AnomalyView>) -> Chosen {
     let operations = session.operations();
     let witness: Vec<_> = finding
         .operations
@@ -202,7 +202,7 @@ fn around_anomaly(session: &dyn Session, finding: &Arc<AnomalyView>) -> Chosen {
 
 /// Returns a window that covers all operations and waits, if the protocol family labels them. Such
 /// labels need the room that an idle start and end would take.
-fn around_annotations(session: &dyn Session) -> Option<Chosen> {
+fn around_annotations(session: &Session) -> Option<Chosen> {
     let (periods, operations) = (session.annotations()?.periods, session.operations());
     let completions = operations
         .iter()
@@ -219,7 +219,7 @@ fn around_annotations(session: &dyn Session) -> Option<Chosen> {
 /// Returns the latest time between `after` and `reach` at which a message caused by one of the
 /// `invoked` events arrives.
 fn last_arrival(
-    session: &dyn Session,
+    session: &Session,
     invoked: &[EventId],
     (after, reach): (Instant, Instant),
 ) -> Option<Instant> {
@@ -241,7 +241,7 @@ fn last_arrival(
 }
 
 /// Returns a window that covers a fault from start to end, and a short time afterwards.
-fn around_fault(session: &dyn Session, fault: &FaultView) -> Chosen {
+fn around_fault(session: &Session, fault: &FaultView) -> Chosen {
     let until = fault.to.filter(|_| !fault.active).unwrap_or(session.now());
     let length = until.since(fault.from).as_nanos().max(1_000_000);
     let end = until + Span::from_nanos(length / 10);
@@ -250,7 +250,7 @@ fn around_fault(session: &dyn Session, fault: &FaultView) -> Chosen {
 
 /// Adds a small margin to an interval, without extending beyond the run.
 fn with_margins(
-    session: &dyn Session,
+    session: &Session,
     (begin, end): (Instant, Instant),
     focus: Option<Arc<AnomalyView>>,
 ) -> Chosen {

@@ -77,7 +77,7 @@ struct Event {
 type SortKey = (u64, u64, u8);
 
 /// Returns the run's trace so far as the lines of one JSON document, without line endings.
-pub fn lines(session: &dyn Session) -> impl Iterator<Item = String> {
+pub fn lines(session: &Session) -> impl Iterator<Item = String> {
     let view = whole(session);
     let head = json!({
         "scenario": view.scenario,
@@ -104,7 +104,7 @@ fn micros(nanos: u64) -> f64 {
 }
 
 struct Collector<'a> {
-    session: &'a dyn Session,
+    session: &'a Session,
     view: &'a View,
     events: Vec<(SortKey, Event)>,
     /// The messages in flight, each with its sender, the sending handler and its departure time.
@@ -116,7 +116,7 @@ struct Collector<'a> {
 }
 
 impl<'a> Collector<'a> {
-    fn new(session: &'a dyn Session, view: &'a View) -> Self {
+    fn new(session: &'a Session, view: &'a View) -> Self {
         Self {
             session,
             view,

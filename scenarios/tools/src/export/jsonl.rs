@@ -10,21 +10,10 @@
 //! other fields depend only on the kind, as specified by the JSON Schema in
 //! `book/src/trace.schema.json`. `text` is a human-readable description. Programs should not parse
 //! it, because it may change without a new schema version.
-//!
-//! The current schema version is 2. Version 1 had only the fields that are common to every line.
-
-#![allow(
-    deprecated,
-    reason = "the writer shares its types with the deprecated reader"
-)]
 
 mod line;
-mod read;
 
-pub use line::{Header, Kind, Line, Node, Outcome};
-pub(crate) use read::SourceLine;
-pub use read::{TraceFile, TraceFileError, read};
-
+use line::{Header, Kind, Line, Node};
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_session::Session;
 use seedbed_sim::{Instant, Span};
@@ -38,7 +27,7 @@ pub const FORMAT: &str = "seedbed-trace";
 pub const SCHEMA: u32 = 2;
 
 /// Returns the lines of the run's trace so far, without line endings.
-pub fn lines(session: &dyn Session) -> impl Iterator<Item = String> + '_ {
+pub fn lines(session: &Session) -> impl Iterator<Item = String> + '_ {
     let view = whole(session);
     let header = header(session, &view);
     let events = session.events().zip(session.trace());
@@ -49,7 +38,7 @@ pub fn lines(session: &dyn Session) -> impl Iterator<Item = String> + '_ {
     std::iter::once(header).chain(events)
 }
 
-fn header(session: &dyn Session, view: &View) -> String {
+fn header(session: &Session, view: &View) -> String {
     let node = |node: &NodeView| Node {
         name: node.name.clone(),
         role: node.role.clone(),

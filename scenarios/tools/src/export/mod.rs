@@ -29,7 +29,7 @@ use seedbed_sim::{Instant, NodeId};
 use seedbed_view::view::{NodeView, View, Window};
 
 /// Returns a view of the whole run so far.
-fn whole(session: &dyn Session) -> View {
+fn whole(session: &Session) -> View {
     session.view(Window::plain(Instant::ZERO, session.now()))
 }
 

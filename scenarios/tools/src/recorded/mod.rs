@@ -6,11 +6,12 @@
 mod diagram;
 mod picture;
 mod read;
+mod source_line;
 
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{DropReason, Group, Instant, NodeId, fault};
 
-pub use self::read::ReadError;
+pub use self::source_line::ReadError;
 use self::read::{Event, Header};
 
 /// The number of messages of one kind on one link after which further ones count as heartbeats.

@@ -1,22 +1,12 @@
 //! Reads the members of a trace file that pictures need, and ignores any others.
 
-#![allow(
-    deprecated,
-    reason = "this shares its checks with the deprecated reader"
-)]
-
 use seedbed_sim::Instant;
 use serde::Deserialize;
 
-use crate::export::jsonl::SourceLine;
+use super::source_line::{ReadError, SourceLine};
 
 /// The largest number of nodes.
 const NODES_MAX: usize = 10_000;
-
-/// A mistake in a trace file, with its line and column.
-#[derive(Debug, thiserror::Error)]
-#[error(transparent)]
-pub struct ReadError(#[from] crate::export::jsonl::TraceFileError);
 
 #[derive(Debug, Deserialize)]
 pub(super) struct Header {

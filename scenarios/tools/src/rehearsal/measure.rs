@@ -35,7 +35,7 @@ pub(super) fn run(
     }
     let mut run = seedbed_session::open("", scenario.clone(), Seed(seed), Keep::Digest);
     run.run_until(Instant::ZERO + until.saturating_sub(Span::from_micros(1)));
-    let obstacle = obstacle(&*run, scenario);
+    let obstacle = obstacle(&run, scenario);
     run.run_to_end();
     let ask = |index: usize, subject| {
         (
@@ -212,10 +212,10 @@ fn outage_in(gaps: &[Gap], end: Span, usual: Span, patience: Span) -> Outage {
 }
 
 /// Says what would keep a write from succeeding at the present moment of a run.
-fn obstacle(run: &dyn Session, scenario: &Scenario) -> String {
+fn obstacle(run: &Session, scenario: &Scenario) -> String {
     let nodes = run.view(Window::plain(run.now(), run.now())).nodes;
     let (up, lost): (Vec<_>, Vec<_>) = nodes.iter().partition(|it| it.state == NodeState::Up);
-    let is_waiting = |node| (run.evidence()).is_some_and(|it| it.is_waiting_to_appoint(node));
+    let is_waiting = |node| run.evidence().is_waiting_to_appoint(node);
     let arbiter = up.iter().find(|it| is_waiting(it.id));
     let is_cut = scenario.loads.iter().any(|it| it.name == ISOLATED_WRITER);
     let is_reachable = |id| !is_cut || id != scenario.leader();

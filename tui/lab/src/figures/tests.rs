@@ -68,7 +68,7 @@ impl Drawing {
     }
 }
 
-fn run_text(text: &str, millis: u64) -> Box<dyn Session> {
+fn run_text(text: &str, millis: u64) -> Session {
     let mut run = session::open(
         "test",
         file::parse("test", text).unwrap(),
@@ -79,18 +79,18 @@ fn run_text(text: &str, millis: u64) -> Box<dyn Session> {
     run
 }
 
-fn run(name: &str, millis: u64) -> Box<dyn Session> {
+fn run(name: &str, millis: u64) -> Session {
     run_text(catalog::find(name).unwrap().text, millis)
 }
 
-fn edited(old: &str, new: &str) -> Box<dyn Session> {
+fn edited(old: &str, new: &str) -> Session {
     run_text(
         &catalog::find("ddia/5-3").unwrap().text.replace(old, new),
         25,
     )
 }
 
-fn diagram_over(run: &dyn Session, span: Option<Span>, columns: u16, rows: u16) -> Drawing {
+fn diagram_over(run: &Session, span: Option<Span>, columns: u16, rows: u16) -> Drawing {
     let view = run.view(Window::plain(run.now(), run.now()));
     let query = DiagramQuery {
         span,
@@ -111,11 +111,11 @@ fn diagram_over(run: &dyn Session, span: Option<Span>, columns: u16, rows: u16) 
     })
 }
 
-fn diagram(run: &dyn Session, columns: u16, rows: u16) -> Drawing {
+fn diagram(run: &Session, columns: u16, rows: u16) -> Drawing {
     diagram_over(run, None, columns, rows)
 }
 
-fn cluster(run: &dyn Session, columns: u16, rows: u16) -> Drawing {
+fn cluster(run: &Session, columns: u16, rows: u16) -> Drawing {
     let view = run.view(Window::plain(run.now(), run.now()));
     Drawing::new(columns, rows, |area, buffer| {
         cluster::draw(
@@ -135,7 +135,7 @@ fn the_stale_read_is_seen_to_overtake_the_appends_at_every_size() {
     let mut run = run("ddia/5-3", 0);
     assert!(run.run_to_anomaly());
     for (columns, rows) in [(78, 9), (74, 15), (125, 24), (198, 53)] {
-        let drawing = diagram(&*run, columns, rows);
+        let drawing = diagram(&run, columns, rows);
         let order = [
             "[1] write 55555 = Sounds good!",
             "[2] read 55555 → ∅",
@@ -160,7 +160,7 @@ fn the_stale_read_is_seen_to_overtake_the_appends_at_every_size() {
 #[test]
 fn faults_and_leadership_read_without_colour() {
     let run = run("failover/split-brain", 900);
-    let drawing = diagram_over(&*run, Some(Span::from_secs(1)), 125, 24);
+    let drawing = diagram_over(&run, Some(Span::from_secs(1)), 125, 24);
     for text in [
         "○ leader",
         "★ follower-1",
@@ -172,7 +172,7 @@ fn faults_and_leadership_read_without_colour() {
     ] {
         drawing.find(text);
     }
-    let drawing = cluster(&*run, 71, 24);
+    let drawing = cluster(&run, 71, 24);
     drawing.find("paused e1");
     drawing.find("leader e2");
     assert!(matches!(
@@ -184,7 +184,7 @@ fn faults_and_leadership_read_without_colour() {
 #[test]
 fn cards_stay_in_their_sites_throughout_a_failover() {
     let mut run = run("failover/zone-cut-off", 0);
-    let first = cluster(&*run, 71, 24);
+    let first = cluster(&run, 71, 24);
     assert!(
         ["east", "e2", "west", "w2"]
             .map(|it| first.find(it).0)
@@ -192,7 +192,7 @@ fn cards_stay_in_their_sites_throughout_a_failover() {
     );
     for millis in [500, 1500, 2200] {
         run.run_until(Instant::from_millis(millis));
-        assert_eq!(cluster(&*run, 71, 24).nodes(), first.nodes());
+        assert_eq!(cluster(&run, 71, 24).nodes(), first.nodes());
     }
 }
 
@@ -207,7 +207,7 @@ fn a_message_travels_in_proportion_to_time() {
                 .position(|it| it.kind == "append")
                 .unwrap(),
         );
-        let drawing = cluster(&*run, 120, 9);
+        let drawing = cluster(&run, 120, 9);
         let distance = |region: Rect| region.x.abs_diff(drawing.find("★").0);
         distance(drawing.hits.iter().rfind(|it| it.1 == append).unwrap().0)
     });
@@ -222,15 +222,15 @@ fn a_hundred_nodes_each_get_a_glyph() {
     let run = edited("replicas = 3", "replicas = 99");
     for (columns, rows) in [(42, 15), (78, 9)] {
         assert_eq!(
-            cluster(&*run, columns, rows)
+            cluster(&run, columns, rows)
                 .text
                 .matches(['★', '●', '◇'])
                 .count(),
             100
         );
     }
-    cluster(&*run, 20, 3).find("+60 more");
-    diagram(&*run, 78, 9).find("+95 more");
+    cluster(&run, 20, 3).find("+60 more");
+    diagram(&run, 78, 9).find("+95 more");
 }
 
 #[test]
@@ -244,12 +244,12 @@ fn no_size_or_span_panics_or_draws_outside_the_area() {
     for run in &runs {
         for columns in [0, 1, 4, 7, 15, 16, 23, 41] {
             for rows in 0..12 {
-                diagram(&**run, columns, rows);
-                cluster(&**run, columns, rows);
+                diagram(&*run, columns, rows);
+                cluster(&*run, columns, rows);
             }
         }
         for span in [Span::ZERO, Span::from_micros(1), Span::MAX] {
-            diagram_over(&**run, Some(span), 78, 9);
+            diagram_over(&*run, Some(span), 78, 9);
         }
     }
 }
@@ -269,9 +269,9 @@ fn every_scenario_of_the_catalog_can_be_drawn() {
     for entry in chosen(catalog::CATALOG, |it| cheap.contains(&it.name)) {
         let mut run = run(entry.name, 0);
         run.seek(200);
-        diagram(&*run, 78, 9).find("now");
+        diagram(&run, 78, 9).find("now");
         for (columns, rows) in [(42, 15), (78, 9)] {
-            let drawing = cluster(&*run, columns, rows);
+            let drawing = cluster(&run, columns, rows);
             assert!(!drawing.text.contains(" more"), "{}", entry.name);
             let cards = drawing.nodes();
             for (index, card) in cards.iter().enumerate() {

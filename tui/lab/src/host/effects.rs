@@ -123,17 +123,17 @@ impl Host {
         let duration = lab.view.duration;
         let may_leap = work == Work::Command || lab.lesson.playback.is_some();
         let mut fork = match &self.finished {
-            Some(finished) if runs::is_just_ahead(&**session, &**finished, goal) => {
+            Some(finished) if runs::is_just_ahead(&*session, &*finished, goal) => {
                 self.answered = None;
-                return runs::jump(&mut **session, goal);
+                return runs::jump(&mut *session, goal);
             }
-            Some(finished) if may_leap && runs::is_far_ahead(&**session, goal, duration) => {
+            Some(finished) if may_leap && runs::is_far_ahead(&*session, goal, duration) => {
                 finished.fork()
             }
             _ => session.fork(),
         };
         let job = once(move |reporter| {
-            runs::travel(&mut *fork, goal, duration, reporter)?;
+            runs::travel(&mut fork, goal, duration, reporter)?;
             Ok(Message::Moved(fork))
         });
         self.tasks.start(&*self.platform, work, vec![job]);
@@ -157,7 +157,7 @@ impl Host {
                 let variant = variant(branch);
                 let job = once(move |reporter| {
                     let session = opener.replay(&variant, seed, goal, reporter)?;
-                    let reply = Reply::Loaded(branch, runs::plain_view(&*session));
+                    let reply = Reply::Loaded(branch, runs::plain_view(&session));
                     Ok(Message::Replaced(session, reply))
                 });
                 (Work::Command, job)
@@ -166,7 +166,7 @@ impl Host {
                 let (branching, session) = (Branching::new(lab, parent, change), session.fork());
                 (
                     Work::Command,
-                    once(move |reporter| branching.run(&opener, &*session, reporter)),
+                    once(move |reporter| branching.run(&opener, &session, reporter)),
                 )
             }
             Effect::Inspect(event) => {
@@ -208,9 +208,9 @@ impl Host {
                 let original = lab.branches.all[0].variant.clone();
                 let job = once(move |reporter| {
                     let baseline = opener.replay(&variant, seed, Goal::End, reporter)?;
-                    let mut comparison = experiment::compare(&*baseline, &*finished);
+                    let mut comparison = experiment::compare(&baseline, &finished);
                     let [before, after] =
-                        [&*baseline, &*finished].map(|it| Figures::of(it, original.scenario()));
+                        [&baseline, &finished].map(|it| Figures::of(it, original.scenario()));
                     let bounded = before.bounded_beside(&after);
                     (comparison.measures)
                         .retain(|it| bounded.iter().all(|row| row.label != it.label));
@@ -219,7 +219,7 @@ impl Host {
                     before.discount_gains(&after, &mut comparison.measures);
                     Ok(Message::Reply(Reply::Compared(
                         comparison,
-                        Story::incidents_of(&*baseline).len(),
+                        Story::incidents_of(&baseline).len(),
                     )))
                 });
                 (Work::Comparison, job)
@@ -301,7 +301,7 @@ fn save(
     lab: &Lab,
     branch: usize,
     opener: Opener,
-    finished: Option<Box<dyn Session>>,
+    finished: Option<Session>,
     file: String,
     form: SavedAs,
 ) -> Slices {
@@ -318,7 +318,7 @@ fn save(
         }
         let finished =
             finished.map_or_else(|| opener.replay(&variant, seed, Goal::End, reporter), Ok)?;
-        let text = variant.to_file(&file, &*finished, &changes, form)?;
+        let text = variant.to_file(&file, &finished, &changes, form)?;
         Ok(Message::Save {
             branch,
             file,
@@ -332,7 +332,7 @@ fn save(
 /// screen before the first rerun starts.
 fn explain(
     lab: &Lab,
-    finished: Box<dyn Session>,
+    finished: Session,
     index: usize,
     stages: &'static [Stage],
 ) -> Slices {
@@ -344,19 +344,19 @@ fn explain(
             && let Some(stage) = stages.next()
         {
             let progress = |stage: &str, runs| reporter.progress(format!("{stage}, {runs} runs"));
-            stage(&variant, seed, &*finished, &incident, view, &progress);
+            stage(&variant, seed, &finished, &incident, view, &progress);
         }
         let view = so_far.get_or_insert_with(|| {
-            match explain_symptom(variant.scenario(), &*finished, &incident) {
+            match explain_symptom(variant.scenario(), &finished, &incident) {
                 Some(view) => {
                     stages = [].iter();
                     view
                 }
-                None => why::trace(variant.scenario(), &*finished, &incident),
+                None => why::trace(variant.scenario(), &finished, &incident),
             }
         });
         let is_complete = stages.len() == 0;
-        let (mut view, people) = (view.clone(), People::of(&*finished));
+        let (mut view, people) = (view.clone(), People::of(&finished));
         for statement in view.cause.iter_mut().chain(&mut view.story) {
             statement.text = people.name(&statement.text);
         }
@@ -370,7 +370,7 @@ fn explain(
     })
 }
 
-fn search(lab: &Lab, finished: Box<dyn Session>, panel: PanelId, filter: String) -> Slices {
+fn search(lab: &Lab, finished: Session, panel: PanelId, filter: String) -> Slices {
     let incidents = lab.incidents().to_vec();
     once(move |reporter| {
         let pattern = Pattern::new(&filter);

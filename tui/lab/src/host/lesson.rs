@@ -52,7 +52,7 @@ pub(super) struct Findings {
 
 impl Findings {
     pub(super) fn of(
-        finished: &dyn Session,
+        finished: &Session,
         mut story: Story,
         about: &About,
         people: &People,
@@ -142,7 +142,7 @@ impl Findings {
 
 /// Returns the first incident of each operation that has one, by the event that invoked it.
 fn harmed(
-    finished: &dyn Session,
+    finished: &Session,
     incidents: &[Arc<IncidentView>],
 ) -> SortedMap<EventId, Arc<IncidentView>> {
     let (history, mut harmed) = (LazyCell::new(|| finished.history()), SortedMap::new());
@@ -188,7 +188,7 @@ impl About {
 
     /// Returns the story of a finished run. The catalog's bounds only guard its own figures, so a
     /// learner's change misses none.
-    pub(super) fn story(&self, finished: &dyn Session) -> Story {
+    pub(super) fn story(&self, finished: &Session) -> Story {
         let entry = catalog::find(self.original.name());
         let has_own_bounds = !entry.is_ok_and(|entry| entry.text == self.original.text())
             || self.original.scenario().bounds != self.current.scenario().bounds;
@@ -297,7 +297,7 @@ impl Host {
 }
 
 fn reruns(mut runs: VecDeque<(Rerun, Variant)>, opener: Opener, seed: u64, about: About) -> Slices {
-    let mut running: Option<Box<dyn Session>> = None;
+    let mut running: Option<Session> = None;
     Box::new(move |reporter| {
         let mut budget = SLICE_STEPS;
         while let Some((rerun, variant)) = runs.front() {
@@ -309,7 +309,7 @@ fn reruns(mut runs: VecDeque<(Rerun, Variant)>, opener: Opener, seed: u64, about
             }
             budget = budget.saturating_sub(session.position() - start);
             let (original, changed) = (about.original.scenario(), variant.scenario());
-            let figures = Figures::with_subject(&**session, &about.subject, original, changed);
+            let figures = Figures::with_subject(&*session, &about.subject, original, changed);
             reporter.send(Message::Measured(*rerun, Box::new(figures)));
             running = None;
             runs.pop_front();

@@ -66,9 +66,9 @@ pub struct Host {
     pub plays_moments: bool,
     platform: Box<dyn Platform>,
     opener: Opener,
-    session: Option<Box<dyn Session>>,
+    session: Option<Session>,
     /// A fork of the session at the end of the run, available once the lookahead has finished.
-    finished: Option<Box<dyn Session>>,
+    finished: Option<Session>,
     /// The query that produced the model's snapshot, or `None` if the run's position has changed
     /// since then.
     answered: Option<Query>,
@@ -132,7 +132,7 @@ impl Host {
     /// exercise's opener into this function, and every protocol would be linked with it.
     fn start_run(&mut self, variant: Variant, seed: u64) {
         let session = self.opener.open(&variant, seed, Keep::Everything);
-        let reply = Reply::Opened(variant, runs::plain_view(&*session));
+        let reply = Reply::Opened(variant, runs::plain_view(&session));
         self.take(Message::Replaced(session, reply));
         // The tour is about the lesson.
         let wants_panels = self.opens_panels || self.model.preferences.panels.is_some();
@@ -149,7 +149,7 @@ impl Host {
     pub fn set(&mut self, settings: &[String]) -> Result<(), String> {
         if let (Some(lab), Some(session), [_, ..]) = (&self.model.lab, &self.session, settings) {
             let branching = runs::Branching::new(lab, 0, Change::Set(settings.to_vec()));
-            let message = branching.run(&self.opener, &**session, &tasks::Reporter::default())?;
+            let message = branching.run(&self.opener, &*session, &tasks::Reporter::default())?;
             self.take(message);
             self.model.notice = None;
             self.refresh();
@@ -359,7 +359,7 @@ impl Host {
 
     /// Frees a session on another thread if possible, because freeing a large session takes
     /// milliseconds.
-    fn discard(&mut self, mut session: Option<Box<dyn Session>>) {
+    fn discard(&mut self, mut session: Option<Session>) {
         self.answered = None;
         if session.is_some() {
             self.platform.spawn(Box::new(move || {
@@ -387,7 +387,7 @@ impl Host {
                     let protocol = &lab.branches.current().variant.scenario().cluster.protocol;
                     let session = self
                         .session
-                        .as_deref()
+                        .as_ref()
                         .filter(|_| !protocol.needs_program());
                     lab.lesson.opening = session.map(opening::opening);
                 }
@@ -399,7 +399,7 @@ impl Host {
             if self.answered.as_ref() == Some(&query) {
                 return;
             }
-            receive(&mut self.model, runs::answer(&**session, &query));
+            receive(&mut self.model, runs::answer(&*session, &query));
             if let Some(lab) = &mut self.model.lab {
                 let sends = lab.snapshot.diagram.messages.iter().map(|it| it.event);
                 let labels = sends.filter_map(|it| Some((it, session.message_label(it)?)));
@@ -412,7 +412,7 @@ impl Host {
                         .iter()
                         .all(|it| !matches!(it.change, Change::Set(_) | Change::SetFromNow(_)));
                 let scenario = lab.branches.current().variant.scenario();
-                let playground = has_playground.then(|| playground_of(scenario, &**session));
+                let playground = has_playground.then(|| playground_of(scenario, &*session));
                 lab.lesson.playground = playground.flatten();
             }
             self.answered = Some(query);

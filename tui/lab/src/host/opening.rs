@@ -15,7 +15,7 @@ const TRIED_MILLIS: [u64; 9] = [0, 1, 2, 5, 10, 20, 50, 150, 400];
 const EVENTS_MAX: u64 = 20_000;
 
 /// Returns the earliest state of a run in which the most nodes and links are ready.
-pub(super) fn opening(session: &dyn Session) -> Opening {
+pub(super) fn opening(session: &Session) -> Opening {
     let mut fork = session.fork();
     // Before the first step, the cluster has the links that its scenario describes.
     fork.seek(0);

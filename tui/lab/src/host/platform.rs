@@ -17,7 +17,7 @@ pub type Job = Box<dyn FnMut() -> bool + Send>;
 pub type Stage = fn(
     &Variant,
     Seed,
-    &dyn Session,
+    &Session,
     &IncidentView,
     &mut ExplanationView,
     &(dyn Fn(&str, u64) -> bool + Sync),

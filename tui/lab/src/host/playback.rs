@@ -17,7 +17,7 @@ use crate::update::Input;
 const LENGTH: Duration = Duration::from_millis(600);
 
 /// Returns the beats of a finished run, in order.
-pub(super) fn beats(finished: &dyn Session) -> Vec<Instant> {
+pub(super) fn beats(finished: &Session) -> Vec<Instant> {
     let mut beats = Vec::new();
     // Indexed by event. IDs start at 1, and 0 is the cause of events that have none.
     let mut is_in_story = vec![false];

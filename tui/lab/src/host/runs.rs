@@ -31,7 +31,7 @@ pub(super) const UNASKED_STEPS_MAX: u64 = 2_000_000;
 pub(super) struct Opener(Option<Arc<OpenWithBug>>);
 
 /// Hides the [`Simulation`], whose `open_changed` would link every protocol into a web page.
-type OpenWithBug = dyn Fn(&Variant, u64, Keep) -> Box<dyn Session> + Send + Sync;
+type OpenWithBug = dyn Fn(&Variant, u64, Keep) -> Session + Send + Sync;
 
 impl Opener {
     pub(super) fn new(exercise: Option<Simulation>) -> Self {
@@ -47,7 +47,7 @@ impl Opener {
         self.0.is_some()
     }
 
-    pub(super) fn open(&self, variant: &Variant, seed: u64, keep: Keep) -> Box<dyn Session> {
+    pub(super) fn open(&self, variant: &Variant, seed: u64, keep: Keep) -> Session {
         match &self.0 {
             Some(open) => open(variant, seed, keep),
             None => variant.open(Seed(seed), keep),
@@ -60,9 +60,9 @@ impl Opener {
         seed: u64,
         goal: Goal,
         reporter: &Reporter,
-    ) -> Result<Box<dyn Session>, String> {
+    ) -> Result<Session, String> {
         let mut session = self.open(variant, seed, Keep::Everything);
-        travel(&mut *session, goal, variant.scenario().duration, reporter)?;
+        travel(&mut session, goal, variant.scenario().duration, reporter)?;
         Ok(session)
     }
 }
@@ -91,13 +91,13 @@ impl Branching {
     pub(super) fn run(
         self,
         opener: &Opener,
-        session: &dyn Session,
+        session: &Session,
         reporter: &Reporter,
     ) -> Result<Message, String> {
         let applied = self.variant.apply(&self.change, session)?;
         let goal = applied.at.map_or(self.same_time, Goal::Time);
         let replayed = opener.replay(&applied.variant, self.seed, goal, reporter)?;
-        let moment = |run: &dyn Session| Moment {
+        let moment = |run: &Session| Moment {
             at: run.now(),
             step: run.position(),
         };
@@ -107,11 +107,11 @@ impl Branching {
             description: applied.description,
             fork: applied.at.map(|_| Fork {
                 before: moment(session),
-                after: moment(&*replayed),
+                after: moment(&replayed),
             }),
         };
         let branch = Box::new(Branch::new(applied.variant, Some(origin)));
-        let reply = Reply::Branched(branch, plain_view(&*replayed));
+        let reply = Reply::Branched(branch, plain_view(&replayed));
         Ok(Message::Replaced(replayed, reply))
     }
 }
@@ -119,7 +119,7 @@ impl Branching {
 /// Moves a session to a goal. A long move forward is done in slices, and fails if the task is
 /// stopped.
 pub(super) fn travel(
-    session: &mut dyn Session,
+    session: &mut Session,
     goal: Goal,
     duration: Span,
     reporter: &Reporter,
@@ -139,7 +139,7 @@ pub(super) fn travel(
 }
 
 /// Moves a session to a goal in a single step.
-pub(super) fn jump(session: &mut dyn Session, goal: Goal) {
+pub(super) fn jump(session: &mut Session, goal: Goal) {
     match goal {
         Goal::Step(step) => session.seek(step),
         Goal::Time(at) => session.seek_time(at),
@@ -156,7 +156,7 @@ pub(super) fn jump(session: &mut dyn Session, goal: Goal) {
 
 /// Returns whether a goal is so close that stepping to it costs less than a fork. The last step is
 /// never cheap, because it runs the final checks.
-pub(super) fn is_just_ahead(session: &dyn Session, finished: &dyn Session, goal: Goal) -> bool {
+pub(super) fn is_just_ahead(session: &Session, finished: &Session, goal: Goal) -> bool {
     match goal {
         Goal::Step(step) => step == session.position() + 1 && step < finished.position(),
         Goal::Time(at) if (session.now()..finished.now()).contains(&at) => {
@@ -169,7 +169,7 @@ pub(super) fn is_just_ahead(session: &dyn Session, finished: &dyn Session, goal:
 
 /// Returns whether a goal is more than one slice ahead. It is quicker to reach such a goal from one
 /// of the finished run's checkpoints.
-pub(super) fn is_far_ahead(session: &dyn Session, goal: Goal, duration: Span) -> bool {
+pub(super) fn is_far_ahead(session: &Session, goal: Goal, duration: Span) -> bool {
     match goal {
         Goal::Step(step) | Goal::Moment(Moment { step, .. }) => {
             step > session.position() + SLICE_STEPS
@@ -184,14 +184,14 @@ fn time_slice(duration: Span) -> Span {
     Span::from_nanos(duration.as_nanos() / 500).max(Span::from_micros(100))
 }
 
-fn progress(session: &dyn Session, duration: Span) -> String {
+fn progress(session: &Session, duration: Span) -> String {
     let percent = session.now().as_nanos() / (duration.as_nanos() / 100).max(1);
     format!("running, {}%", percent.min(99))
 }
 
 /// Returns a task that runs a fork to its end, giving up after `steps_max` steps.
 pub(super) fn lookahead(
-    mut session: Box<dyn Session>,
+    mut session: Session,
     duration: Span,
     steps_max: u64,
     about: About,
@@ -200,18 +200,18 @@ pub(super) fn lookahead(
     Box::new(move |reporter| {
         session.seek(session.position() + SLICE_STEPS);
         if !session.is_over() {
-            return reporter.progress(progress(&*session, duration)) && session.position() < limit;
+            return reporter.progress(progress(&session, duration)) && session.position() < limit;
         }
-        let story = about.story(&*session);
-        let people = People::of(&*session);
+        let story = about.story(&session);
+        let people = People::of(&session);
         let named = |it: &Arc<IncidentView>| {
             Arc::new(IncidentView {
                 summary: people.name(&it.summary),
                 ..(**it).clone()
             })
         };
-        let outcome = outcome(&*session, story.incidents.iter().map(named).collect());
-        let findings = Findings::of(&*session, story, &about, &people);
+        let outcome = outcome(&session, story.incidents.iter().map(named).collect());
+        let findings = Findings::of(&session, story, &about, &people);
         reporter.send(Message::Finished(
             session.fork(),
             Box::new((outcome, findings)),
@@ -220,7 +220,7 @@ pub(super) fn lookahead(
     })
 }
 
-fn outcome(finished: &dyn Session, incidents: Vec<Arc<IncidentView>>) -> Outcome {
+fn outcome(finished: &Session, incidents: Vec<Arc<IncidentView>>) -> Outcome {
     const COLUMNS: u16 = 200;
     let end = finished.now();
     let view = finished.view(Window {
@@ -263,11 +263,11 @@ fn outcome(finished: &dyn Session, incidents: Vec<Arc<IncidentView>>) -> Outcome
 }
 
 /// Returns a minimal view, which is enough to lay out the screen.
-pub(super) fn plain_view(session: &dyn Session) -> Box<View> {
+pub(super) fn plain_view(session: &Session) -> Box<View> {
     Box::new(session.view(Window::plain(session.now(), session.now())))
 }
 
-pub(super) fn answer(session: &dyn Session, query: &Query) -> Reply {
+pub(super) fn answer(session: &Session, query: &Query) -> Reply {
     let operations = query.operations.fetch(session.operation_count(), |index| {
         session.operation_view(index)
     });
@@ -318,7 +318,7 @@ pub(super) fn answer(session: &dyn Session, query: &Query) -> Reply {
 
 /// Returns the key of the operation that the user has selected or searched for, even if the list of
 /// operations is hidden.
-fn selected_key(session: &dyn Session, list: &RowsQuery) -> Option<String> {
+fn selected_key(session: &Session, list: &RowsQuery) -> Option<String> {
     let query = RowsQuery {
         room: usize::from(list.cursor.is_some() || list.matches.is_some()),
         ..list.clone()

@@ -18,11 +18,11 @@ pub(super) enum Message {
     /// A reply for the model.
     Reply(Reply),
     /// The current run, after seeking to a different position.
-    Moved(Box<dyn Session>),
+    Moved(Session),
     /// A different run, together with the reply that notifies the model of the replacement.
-    Replaced(Box<dyn Session>, Reply),
+    Replaced(Session, Reply),
     /// The run at its end.
-    Finished(Box<dyn Session>, Box<(Outcome, Findings)>),
+    Finished(Session, Box<(Outcome, Findings)>),
     /// The figures of another run that the lesson needs.
     Measured(Rerun, Box<Figures>),
     /// A scenario file to write, and the digest that replaying it produces.

@@ -210,7 +210,7 @@ fn every_lesson_is_true_at_the_first_seed_and_in_order_at_others() {
         for seed in 1..=3 {
             let mut run = variant.open(Seed(seed), Keep::Everything);
             run.run_to_end();
-            match Script::follow(&topic.lesson, variant.scenario(), &*run, &Story::of(&*run)) {
+            match Script::follow(&topic.lesson, variant.scenario(), &run, &Story::of(&run)) {
                 Ok(script) => assert!(
                     script.scenes.is_sorted_by_key(|it| it.stop.at),
                     "{}",

@@ -16,8 +16,14 @@ pub(super) fn grade(
     progress: &dyn Fn(RunCount),
 ) -> Result<Grade, Grade> {
     let words = command(answer)?;
-    let program = native::open(Path::new(&words[0]), &words[1..], None)
-        .map_err(|problem| Grade::invalid(&format!("{}: the program {problem}", answer.file)))?;
+    let program = native::open(
+        native::own_launcher(),
+        Path::new(&words[0]),
+        &words[1..],
+        Vec::new(),
+        None,
+    )
+    .map_err(|problem| Grade::invalid(&format!("{}: the program {problem}", answer.file)))?;
     if let Some(reason) = program.fallback_reason() {
         tell(&format!(
             "note: the program runs in real time, because {reason}"

@@ -372,7 +372,7 @@ mod tests {
         let scenario = entry.load();
         let mut session = session::open("ddia/5-3", scenario, Seed(1), Keep::Everything);
         session.run_to_end();
-        let picture = draw::picture_of_run(session.as_ref(), Frame::Telling).expect("a diagram");
+        let picture = draw::picture_of_run(&session, Frame::Telling).expect("a diagram");
         for theme in [Theme::Light, Theme::Dark] {
             let pixels = paint(picture.size(), picture.shapes(theme)).expect("a diagram");
             for (look, shape) in picture.shapes(theme) {

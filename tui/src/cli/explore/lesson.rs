@@ -48,7 +48,7 @@ pub(in crate::cli) fn print_lesson(env: &Environment, options: &Options) -> anyh
         let seed = super::watched_seed(options.run.seed, &variant);
         let mut run = variant.open(Seed(seed), Keep::Everything);
         run.run_to_end();
-        for (at, anchor, what) in anchors(variant.scenario(), &*run, &Story::of(&*run)) {
+        for (at, anchor, what) in anchors(variant.scenario(), &run, &Story::of(&run)) {
             let line = format!(
                 "{:>9}  {anchor}  # {what}",
                 text::short(at.since(Instant::ZERO))

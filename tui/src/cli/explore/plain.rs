@@ -39,16 +39,16 @@ pub(super) fn print_story(
     // The title may give the answer away, so it follows the lesson.
     let topic = Topic::of(original.scenario(), original.text());
     if settings.is_empty() {
-        print_lesson(&topic, variant, &*run)?;
+        print_lesson(&topic, variant, &run)?;
     } else if !topic.lesson.subject.is_empty() {
         let mut unchanged = original.open(Seed(seed), Keep::Digest);
         unchanged.run_to_end();
         let (claims, about) = (&topic.lesson.subject, original.scenario());
-        let before = SubjectReadings::of(claims, about, about, &*unchanged);
+        let before = SubjectReadings::of(claims, about, about, &unchanged);
         print_subject(
             &topic,
             &before,
-            &SubjectReadings::of(claims, about, scenario, &*run),
+            &SubjectReadings::of(claims, about, scenario, &run),
         )?;
     }
     say(&format!("{name}, seed {seed}: {}", scenario.title))?;
@@ -63,14 +63,14 @@ pub(super) fn print_story(
     say(&format!("Nodes: {}.", names.join(", ")))?;
 
     let incidents = run.incidents();
-    print_timeline(program, &*run, &incidents)?;
+    print_timeline(program, &run, &incidents)?;
     for (index, incident) in incidents.iter().enumerate() {
         if incidents[..index]
             .iter()
             .rev()
             .all(|earlier| earlier.title != incident.title)
         {
-            print_explanation(variant, Seed(seed), &*run, incident)?;
+            print_explanation(variant, Seed(seed), &run, incident)?;
         }
     }
     let redundant = variant.redundant_suggestions();
@@ -102,7 +102,7 @@ pub(super) fn print_story(
 }
 
 /// Prints the written lesson, if it is true of the run.
-fn print_lesson(topic: &Topic, variant: &Variant, run: &dyn Session) -> anyhow::Result<()> {
+fn print_lesson(topic: &Topic, variant: &Variant, run: &Session) -> anyhow::Result<()> {
     let lesson = &topic.lesson;
     let Ok(script) = Script::follow(lesson, variant.scenario(), run, &Story::of(run)) else {
         return Ok(());
@@ -150,7 +150,7 @@ fn print_subject(
 
 fn print_timeline(
     program: &str,
-    run: &dyn Session,
+    run: &Session,
     incidents: &[Arc<IncidentView>],
 ) -> anyhow::Result<()> {
     let operations = run.operation_count();
@@ -251,7 +251,7 @@ fn operation(operation: &OperationView) -> String {
 fn print_explanation(
     variant: &Variant,
     seed: Seed,
-    run: &dyn Session,
+    run: &Session,
     incident: &IncidentView,
 ) -> anyhow::Result<()> {
     print(&format!("\nWhy: {} at {}.\n", incident.title, incident.at))?;

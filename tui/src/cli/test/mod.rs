@@ -150,7 +150,7 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
     Ok(run.exit)
 }
 
-fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Box<dyn Session>, Run) {
+fn run(env: &Environment, scenario: &Scenario, seed: u64) -> (Session, Run) {
     let record = env.records().expect("it was supplied").for_seed(seed);
     let mut session = session::open(SCENARIO_FILE, scenario.clone(), Seed(seed), Keep::Digest);
     // Otherwise the report would replay the run to get them.

@@ -27,7 +27,7 @@ use tempfile::TempDir;
 const SEEDBED: &str = env!("CARGO_BIN_EXE_seedbed");
 
 fn open(file: &Path, tier: Option<Tier>) -> Result<Arc<dyn Program>, Problem> {
-    native::open_with_launcher(Some(SEEDBED.as_ref()), file, &[], tier)
+    native::open(Some(SEEDBED.as_ref()), file, &[], Vec::new(), tier)
 }
 
 /// An executable file in a temporary folder.

@@ -82,10 +82,10 @@ fn a_restart_keeps_the_folder_and_loses_the_memory() {
 #[test]
 fn without_a_launcher_a_program_falls_back_and_says_why() {
     let script = Script::shell(JOINER);
-    let program = native::open(&script.path, &[], None).expect("a program");
+    let program = native::open(None, &script.path, &[], Vec::new(), None).expect("a program");
     assert_eq!(program.tier(), Tier::Recorded);
     assert!(program.fallback_reason().is_some());
-    let forced = native::open(&script.path, &[], Some(Tier::Exact)).expect_err("no launcher");
+    let forced = native::open(None, &script.path, &[], Vec::new(), Some(Tier::Exact)).expect_err("no launcher");
     assert!(
         forced
             .to_string()

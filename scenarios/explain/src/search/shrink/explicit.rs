@@ -36,7 +36,7 @@ pub(super) fn write_down(
     let mut run = goal
         .lab
         .run_unless_ended(scenario, goal.seed, Keep::Messages)?;
-    let mut written = steps_and_faults(scenario, run.as_mut(), goal);
+    let mut written = steps_and_faults(scenario, &mut run, goal);
     let before = size(&written.scenario);
     // Steps that name their replicas make many timed changes unnecessary, and some changes do not
     // apply to the new file.
@@ -57,7 +57,7 @@ pub(super) fn write_down(
     Ok((spelled_out.unwrap_or(found), before))
 }
 
-fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>) -> ExplicitRun {
+fn steps_and_faults(scenario: &Scenario, run: &mut Session, goal: &Goal<'_>) -> ExplicitRun {
     let mut operations = run.operations();
     // The workload makes its final requests again.
     operations.retain(|operation| !is_final(operation));
@@ -209,7 +209,7 @@ fn asked(
 
 /// Returns the faults that occurred in the run, whatever their source. Power-offs ordered by a node
 /// are omitted, because the node will order them again.
-fn faults(scenario: &Scenario, run: &dyn Session) -> Vec<TimedFault> {
+fn faults(scenario: &Scenario, run: &Session) -> Vec<TimedFault> {
     let all = Window::plain(Instant::ZERO, run.now());
     let begun = run
         .view(all)

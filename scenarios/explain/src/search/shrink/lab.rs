@@ -17,7 +17,7 @@ use super::{SEEDS_MEASURED, SeedShare, ShrinkError, Size, files, size, verdict_o
 use crate::search::claims::skips_steps;
 
 /// A function that starts a run of a scenario.
-pub type Open<'a> = &'a (dyn Fn(Scenario, Seed, Keep) -> Box<dyn Session> + Sync);
+pub type Open<'a> = &'a (dyn Fn(Scenario, Seed, Keep) -> Session + Sync);
 
 /// An executor for candidates. All implementations return the same result and differ only in speed.
 pub trait Hands {
@@ -166,7 +166,7 @@ impl<'a> Lab<'a> {
     }
 
     /// Runs an accepted candidate to completion and returns the session.
-    pub(super) fn run(&self, scenario: &Scenario, seed: Seed, keep: Keep) -> Box<dyn Session> {
+    pub(super) fn run(&self, scenario: &Scenario, seed: Seed, keep: Keep) -> Session {
         self.count(1);
         self.watch.runs();
         let scenario = files::runnable(scenario).map_or_else(|| scenario.clone(), Cow::into_owned);
@@ -181,7 +181,7 @@ impl<'a> Lab<'a> {
         scenario: &Scenario,
         seed: Seed,
         keep: Keep,
-    ) -> Result<Box<dyn Session>, ShrinkError> {
+    ) -> Result<Session, ShrinkError> {
         self.count(1);
         self.watch.runs();
         let mut run = (self.open)(scenario.clone(), seed, keep);
@@ -233,7 +233,7 @@ impl Requirements {
 
 /// Returns the kinds of the incidents that violate a check. The run must be finished and fully
 /// recorded.
-pub(super) fn incident_kinds(check: CheckId, run: &dyn Session) -> Vec<IncidentKind> {
+pub(super) fn incident_kinds(check: CheckId, run: &Session) -> Vec<IncidentKind> {
     let incidents = run.incidents();
     let own = incidents.iter().filter(|it| it.guarantees.contains(&check));
     own.map(|it| it.kind).collect()

@@ -77,7 +77,6 @@ use seedbed_model::file::Protocols;
 use seedbed_model::file::model::Scenario;
 use seedbed_report::{Report, VerdictReport, Violation, with_settings};
 use seedbed_session::Keep;
-use seedbed_session::evidence::Evidence;
 use seedbed_sim::Seed;
 use seedbed_text::visible;
 use seedbed_view::view::IncidentKind;
@@ -255,7 +254,7 @@ pub fn shrink(
     }
     let (report, steps, has_online_finding) = {
         let run = lab.run_unless_ended(&scenario, seed, Keep::Digest)?;
-        let findings = run.evidence().map_or(0, Evidence::finding_count);
+        let findings = run.evidence().finding_count();
         (run.outcome(), run.position(), findings > 0)
     };
     let asked = choose(&scenario, &report, keep)?;

@@ -6,7 +6,6 @@ use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::Function;
 use seedbed_model::file::model::{Client, Routing, Scenario, Step, When};
 use seedbed_report::Report;
-use seedbed_session::evidence::Evidence;
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{NodeId, Seed, Span};
 use seedbed_view::view::{IncidentKind, Window};
@@ -78,7 +77,7 @@ impl Trial<'_> {
             })
     }
 
-    fn open(&self, scenario: &Scenario, seed: Seed, keep: Keep) -> Option<Box<dyn Session>> {
+    fn open(&self, scenario: &Scenario, seed: Seed, keep: Keep) -> Option<Session> {
         let work = WORK_PER_RUN + WORK_PER_OPERATION * scenario.steps.len() as u64;
         self.work.fetch_add(work, Ordering::Relaxed);
         Some((self.open)(
@@ -89,7 +88,7 @@ impl Trial<'_> {
     }
 
     /// Starts a run of a candidate, unless the observer has stopped the search.
-    fn start(&self, scenario: &Scenario, seed: Seed) -> Option<Box<dyn Session>> {
+    fn start(&self, scenario: &Scenario, seed: Seed) -> Option<Session> {
         if self.has_spent_budget || self.watch.is_enough_after(self.runs) {
             self.first_skipped.fetch_min(self.runs, Ordering::Relaxed);
             return None;
@@ -117,15 +116,15 @@ impl Trial<'_> {
             return self.violates_in_the_end(scenario, seed);
         }
         let mut run = self.start(scenario, seed)?;
-        let falls = |run: &dyn Session| verdict_of(&run.outcome(), self.asked).is_violated();
-        let finding_count = |run: &dyn Session| run.evidence().map(Evidence::finding_count);
+        let falls = |run: &Session| verdict_of(&run.outcome(), self.asked).is_violated();
+        let finding_count = |run: &Session| run.evidence().finding_count();
         loop {
             let before = finding_count(run.as_ref());
             self.advance(run.as_mut(), &|run| finding_count(run) != before)?;
             // A view of a finished run would describe every violation in detail, so use the verdict
             // instead.
             if run.is_over() {
-                return Some(finding_count(run.as_ref()) != Some(0) && falls(run.as_ref()));
+                return Some(finding_count(run.as_ref()) != 0 && falls(run.as_ref()));
             }
             let anomalies = run.view(Window::plain(run.now(), run.now())).anomalies;
             if anomalies
@@ -137,8 +136,8 @@ impl Trial<'_> {
         }
     }
 
-    fn advance(&self, run: &mut dyn Session, is_done: &dyn Fn(&dyn Session) -> bool) -> Option<()> {
-        let is_too_long = |run: &dyn Session| run.position() > self.steps_max;
+    fn advance(&self, run: &mut Session, is_done: &dyn Fn(&Session) -> bool) -> Option<()> {
+        let is_too_long = |run: &Session| run.position() > self.steps_max;
         let start = run.position();
         advance(run, self.watch, self.runs, &|run| {
             is_done(run) || is_too_long(run)
@@ -159,10 +158,10 @@ impl Trial<'_> {
 /// Steps a run until it is over or `is_done` returns true. Returns `None` if the observer stops it
 /// first. `runs` is the number of candidates tried so far.
 pub(super) fn advance(
-    run: &mut dyn Session,
+    run: &mut Session,
     watch: &dyn Watch,
     runs: u64,
-    is_done: &dyn Fn(&dyn Session) -> bool,
+    is_done: &dyn Fn(&Session) -> bool,
 ) -> Option<()> {
     while run.step() && !is_done(run) {
         if run.position().is_multiple_of(STEPS_AT_ONCE) && watch.is_enough_after(runs) {

@@ -28,7 +28,7 @@ struct Search<'a> {
 pub fn confirm(
     variant: &Variant,
     seed: Seed,
-    finished: &dyn Session,
+    finished: &Session,
     incident: &IncidentView,
     explanation: &mut ExplanationView,
     progress: Progress<'_>,

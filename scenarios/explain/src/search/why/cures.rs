@@ -265,8 +265,8 @@ impl Search<'_, '_> {
             self.note_side_effects(&report);
             return Err(self.progress(&report));
         }
-        let rerun = self.reruns.remember(&changed, run.as_ref());
-        let effects = Effects::between(&self.figures, &Figures::of(run.as_ref(), scenario));
+        let rerun = self.reruns.remember(&changed, &run);
+        let effects = Effects::between(&self.figures, &Figures::of(&run, scenario));
         let (before, after) = (self.original.operations.ok, report.operations.ok);
         let stalls = before >= COMPARED_OPERATIONS_MIN && after * 10 < before;
         if stalls || effects.is_harmful || effects.is_shorter || !self.is_shown_by(&rerun) {
@@ -276,7 +276,7 @@ impl Search<'_, '_> {
             design: design.clone(),
             scenario: changed,
             cost: cost(design, &effects, &report),
-            price: self.price(design, run.as_ref(), &report),
+            price: self.price(design, &run, &report),
         })
     }
 
@@ -304,7 +304,7 @@ impl Search<'_, '_> {
         }
     }
 
-    fn price(&self, design: &Design, run: &dyn Session, report: &Report) -> Price {
+    fn price(&self, design: &Design, run: &Session, report: &Report) -> Price {
         let quarters = |before: u64, after: u64| after.saturating_sub(before) * 4 / before.max(1);
         let served = self.original.operations.ok;
         let latencies = [&self.narrative.run.history, &run.history()].map(mean_latency_nanos);

@@ -51,7 +51,7 @@ pub(super) fn new_lines(narrative: &Narrative<'_>, reruns: &mut Reruns<'_>) -> O
         return None;
     }
     let rerun = reruns.run(&calm, reruns.seed, Keep::Everything)?;
-    let usual = lines(&Recording::new(&calm, rerun.as_ref())?, harness);
+    let usual = lines(&Recording::new(&calm, &rerun)?, harness);
     let usual = SortedSet::from_iter(usual.iter().map(|(event, line)| (event.node, shape(line))));
     let mut new = lines(run, harness);
     new.retain(|(event, line)| {

@@ -36,7 +36,7 @@ impl Watch for Budget<'_> {
 pub fn minimise(
     variant: &Variant,
     seed: Seed,
-    finished: &dyn Session,
+    finished: &Session,
     incident: &IncidentView,
     explanation: &mut ExplanationView,
     progress: Progress<'_>,
@@ -74,7 +74,7 @@ pub fn minimise(
 
 /// Returns the guarantee that the incident violates. If there is none, uses the guarantee of
 /// another incident involving the same operation or, failing that, of a lost write.
-fn guarantee(finished: &dyn Session, incident: &IncidentView) -> Option<CheckId> {
+fn guarantee(finished: &Session, incident: &IncidentView) -> Option<CheckId> {
     incident.guarantees.first().copied().or_else(|| {
         let incidents = finished.incidents();
         let same_operation = incidents

@@ -94,7 +94,7 @@ pub type Progress<'a> = &'a (dyn Fn(&str, u64) -> bool + Sync);
 /// a fully recorded run of `scenario`.
 pub fn trace(
     scenario: &Scenario,
-    finished: &dyn Session,
+    finished: &Session,
     incident: &IncidentView,
 ) -> ExplanationView {
     match Recording::new(scenario, finished) {

@@ -39,7 +39,7 @@ const PARAGRAPHS_MAX: usize = 3;
 pub fn causes(
     report: &Report,
     scenario: &Scenario,
-    open: &dyn Fn() -> Box<dyn Session>,
+    open: &dyn Fn() -> Session,
     lab_command: &str,
 ) -> Vec<String> {
     let file = File {
@@ -55,7 +55,7 @@ pub fn causes(
 pub fn explain(
     report: &mut Report,
     scenario: &Scenario,
-    open: &dyn Fn() -> Box<dyn Session>,
+    open: &dyn Fn() -> Session,
     lab_command: &str,
 ) {
     explain_file(report, scenario, None, open, lab_command);
@@ -68,7 +68,7 @@ pub fn explain_file(
     report: &mut Report,
     scenario: &Scenario,
     text: Option<&str>,
-    open: &dyn Fn() -> Box<dyn Session>,
+    open: &dyn Fn() -> Session,
     lab_command: &str,
 ) {
     // A run that was stopped without a violation has nothing to explain, and would be slow to repeat.
@@ -157,7 +157,7 @@ fn diagnose(
     report: &Report,
     scenario: &Scenario,
     file: &File<'_>,
-    open: &dyn Fn() -> Box<dyn Session>,
+    open: &dyn Fn() -> Session,
     lab_command: &str,
 ) -> (Vec<String>, Vec<Diagnosis>) {
     if !has_anomaly(report) {
@@ -175,7 +175,7 @@ fn diagnose(
         paragraphs(
             report,
             file,
-            &Recording::new(scenario, run.as_ref())?.with_budget(ROWS_MAX),
+            &Recording::new(scenario, &run)?.with_budget(ROWS_MAX),
         )
     });
     found.flatten().unwrap_or_else(|| {

@@ -35,7 +35,7 @@ const GROWTH_MAX: u64 = 10;
 const STEPS_BETWEEN_REPORTS: u64 = 2_048;
 
 /// Opens a run of a changed scenario.
-pub(super) type Open<'a> = &'a dyn Fn(Scenario, Seed, Keep) -> Box<dyn Session>;
+pub(super) type Open<'a> = &'a dyn Fn(Scenario, Seed, Keep) -> Session;
 
 pub(super) struct Reruns<'a> {
     open: Open<'a>,
@@ -52,7 +52,7 @@ pub(super) struct Reruns<'a> {
 
 /// The end of a rerun that is only of interest if it violates nothing.
 pub(super) enum Screened {
-    Finished(Box<dyn Session>),
+    Finished(Session),
     Violated,
     /// It was too long, or the search has stopped.
     Abandoned,
@@ -71,7 +71,7 @@ impl<'a> Reruns<'a> {
     pub(super) fn new(
         open: Open<'a>,
         seed: Seed,
-        original: &dyn Session,
+        original: &Session,
         progress: Progress<'a>,
     ) -> Self {
         let mut reruns = Self {
@@ -114,7 +114,7 @@ impl<'a> Reruns<'a> {
     pub(super) fn reproduces(
         &mut self,
         scenario: &Scenario,
-        original: &dyn Session,
+        original: &Session,
     ) -> Option<bool> {
         Some(self.result(scenario)?.digest == original.digest())
     }
@@ -155,11 +155,11 @@ impl<'a> Reruns<'a> {
             return Some(Rc::clone(known));
         }
         let run = self.run(scenario, self.seed, Keep::Digest)?;
-        Some(self.remember(scenario, run.as_ref()))
+        Some(self.remember(scenario, &run))
     }
 
     /// Keeps the results of a finished run of `scenario` at the original seed.
-    pub(super) fn remember(&mut self, scenario: &Scenario, run: &dyn Session) -> Rc<Rerun> {
+    pub(super) fn remember(&mut self, scenario: &Scenario, run: &Session) -> Rc<Rerun> {
         let rerun = Rc::new(Rerun {
             history: run.history(),
             outcome: run.outcome(),
@@ -213,14 +213,14 @@ impl<'a> Reruns<'a> {
     /// Runs a scenario at the original seed, and gives up early on a long run that is no cure.
     pub(super) fn screen(&mut self, scenario: &Scenario) -> Screened {
         let steps_max = GROWTH_MAX * self.length.max(SHORT_RUN_STEPS);
-        let has_violation = |run: &dyn Session| {
+        let has_violation = |run: &Session| {
             run.position() > SHORT_RUN_STEPS
-                && run.evidence().is_some_and(|it| it.finding_count() > 0)
+                && run.evidence().finding_count() > 0
         };
-        let is_futile = |run: &dyn Session| run.position() > steps_max || has_violation(run);
+        let is_futile = |run: &Session| run.position() > steps_max || has_violation(run);
         match self.run_until(scenario, self.seed, Keep::Digest, &is_futile) {
             Some(run) if run.is_over() => Screened::Finished(run),
-            Some(run) if has_violation(run.as_ref()) => Screened::Violated,
+            Some(run) if has_violation(&run) => Screened::Violated,
             _ => Screened::Abandoned,
         }
     }
@@ -231,7 +231,7 @@ impl<'a> Reruns<'a> {
         scenario: &Scenario,
         seed: Seed,
         keep: Keep,
-    ) -> Option<Box<dyn Session>> {
+    ) -> Option<Session> {
         self.run_until(scenario, seed, keep, &|_| false)
     }
 
@@ -240,15 +240,15 @@ impl<'a> Reruns<'a> {
         scenario: &Scenario,
         seed: Seed,
         keep: Keep,
-        is_enough: &dyn Fn(&dyn Session) -> bool,
-    ) -> Option<Box<dyn Session>> {
+        is_enough: &dyn Fn(&Session) -> bool,
+    ) -> Option<Session> {
         self.spend(STEPS_PER_RUN);
         self.has_stopped |= !self.may_continue();
         if self.has_stopped {
             return None;
         }
         let mut run = (self.open)(scenario.clone(), seed, keep);
-        while run.step() && !is_enough(run.as_ref()) {
+        while run.step() && !is_enough(&run) {
             self.spend(1);
             let is_due = self.steps_left.is_multiple_of(STEPS_BETWEEN_REPORTS);
             self.has_stopped |= is_due && !self.may_continue();

@@ -109,7 +109,7 @@ fn at_each_step(
     let mut undisturbed = explicit.clone();
     undisturbed.faults.retain(|fault| fault.at < anchor);
     let session = reruns.run(&undisturbed, reruns.seed, Keep::Everything)?;
-    let run = Recording::new(&undisturbed, session.as_ref())?;
+    let run = Recording::new(&undisturbed, &session)?;
     let is_next = |it: &&Operation| it.is_update() && it.invoked_at >= request.invoked_at;
     let request = counterpart(history, request, &run.history)
         .or_else(|| run.history.operations().find(is_next))?;

@@ -268,7 +268,7 @@ impl<'a> Narrative<'a> {
         replay.seek_event(boot.event);
         let position = spread.update.completed.as_ref()?.position;
         if let Some(log) = replay
-            .evidence()?
+            .evidence()
             .positions(node)
             .filter(|_| position > 0 && !is_replaced)
         {
