@@ -101,11 +101,7 @@ fn forks_do_not_disturb_each_other() {
         fork.run_to_end();
         assert_eq!(original.position(), middle, "{replay}");
         original.run_to_end();
-        assert_same(
-            &format!("{replay}: original"),
-            straight,
-            &original,
-        );
+        assert_same(&format!("{replay}: original"), straight, &original);
         assert_same(&format!("{replay}: fork"), straight, &fork);
     });
 }
@@ -121,11 +117,7 @@ fn a_place_looks_the_same_however_one_gets_there() {
                 forward.step();
             }
             back.seek(place);
-            assert_same(
-                &format!("{replay}: step {place}"),
-                &forward,
-                &back,
-            );
+            assert_same(&format!("{replay}: step {place}"), &forward, &back);
             assert_same_report(replay, straight, &back);
         }
         back.seek(last + 1000);
@@ -226,11 +218,7 @@ fn what_a_person_did_happens_again_after_going_back() {
         }
         let mut twin = open(name, seed, Keep::Everything);
         inject_faults(&mut twin, straight.position());
-        assert_same(
-            &format!("{replay}: the same deeds"),
-            &meddled,
-            &twin,
-        );
+        assert_same(&format!("{replay}: the same deeds"), &meddled, &twin);
     });
 }
 

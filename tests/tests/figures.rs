@@ -332,10 +332,7 @@ fn links_follow_the_topology_as_it_changes_while_places_stay() {
         replication(&run_until("leaders/dead-hub", 50)),
         [(0, 1), (0, 2), (0, 3)]
     );
-    assert_eq!(
-        replication(&run_until("lag/cascade", 50)),
-        [(0, 1), (1, 2)]
-    );
+    assert_eq!(replication(&run_until("lag/cascade", 50)), [(0, 1), (1, 2)]);
 
     let split = run_until("failover/split-brain", 900);
     assert_eq!(replication(&split), [(1, 2)]);

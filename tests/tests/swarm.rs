@@ -142,7 +142,14 @@ fn push_fault(draw: &mut Draw, text: &mut String) {
 }
 
 fn run(text: &str, seed: u64, planted: Planted) -> Report {
-    session::open_with_bug("swarm.toml", parse(text), Seed(seed), Keep::Digest, &planted).report()
+    session::open_with_bug(
+        "swarm.toml",
+        parse(text),
+        Seed(seed),
+        Keep::Digest,
+        &planted,
+    )
+    .report()
 }
 
 /// Returns the checks that should hold but do not.

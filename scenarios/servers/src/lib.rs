@@ -99,7 +99,7 @@ impl ServerHunt {
     }
 }
 
-/// Returns an executable that 
+/// Returns an executable that
 /// [`open_servers_with_launcher`](seedbed_programs::native::open_servers_with_launcher) accepts. It is
 /// in Cargo's target folder.
 pub fn launcher() -> &'static Path {

@@ -46,18 +46,12 @@ pub struct TellingBranch {
 ///
 /// # Errors
 /// Returns the difference if the two executions do not match.
-pub fn check(
-    mut one: Session,
-    mut other: Session,
-) -> Result<Report, Box<Difference>> {
+pub fn check(mut one: Session, mut other: Session) -> Result<Report, Box<Difference>> {
     check_in_place(&mut one, &mut other)
 }
 
 /// Like [`check`], but leaves the sessions to the caller.
-pub fn check_in_place(
-    one: &mut Session,
-    other: &mut Session,
-) -> Result<Report, Box<Difference>> {
+pub fn check_in_place(one: &mut Session, other: &mut Session) -> Result<Report, Box<Difference>> {
     let compared = lockstep::compare(
         |heard| one.step_hearing(heard),
         |heard| other.step_hearing(heard),

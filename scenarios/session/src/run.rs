@@ -201,7 +201,6 @@ impl Session {
         lifecycle.history.omit_stories();
     }
 
-
     pub(super) fn new(plan: Plan, planted: &dyn Any) -> Self {
         let core = Core::new(&plan, planted);
         // A run that is only needed for its report rarely seeks backwards, so a checkpoint at the

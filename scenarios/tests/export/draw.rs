@@ -137,8 +137,7 @@ fn fixed_themes_are_readable_by_renderers_that_know_no_variables() {
 
 #[test]
 fn the_same_run_gives_the_same_bytes() {
-    let [one, other] =
-        [(); 2].map(|()| drawn(&finished("lag/generated-load", 3), Frame::Telling));
+    let [one, other] = [(); 2].map(|()| drawn(&finished("lag/generated-load", 3), Frame::Telling));
     assert_eq!(one, other);
     assert_ne!(
         one,
@@ -236,12 +235,7 @@ fn what_the_final_checks_found_can_be_drawn_around_too() {
 fn a_small_picture_stays_as_it_is() {
     insta::assert_snapshot!(
         "ddia-5-3",
-        svg(
-            &finished("ddia/5-3", 1),
-            Frame::Telling,
-            Theme::Light
-        )
-        .expect("a picture")
+        svg(&finished("ddia/5-3", 1), Frame::Telling, Theme::Light).expect("a picture")
     );
 }
 
@@ -352,8 +346,7 @@ fn windows_are_chosen_by_what_happened() {
     );
     let stale = finished("ddia/5-4", 1);
     let (first, third) = (Around::Anomaly(1), Around::Anomaly(3));
-    let [first, third] =
-        [first, third].map(|one| choose(&stale, Frame::Around(one)).expect("one"));
+    let [first, third] = [first, third].map(|one| choose(&stale, Frame::Around(one)).expect("one"));
     assert_eq!(choose(&stale, Frame::Telling), Ok(first.clone()));
     let findings = stale.findings();
     assert!(
@@ -378,11 +371,7 @@ fn windows_are_chosen_by_what_happened() {
 #[test]
 fn windows_that_make_no_sense_are_refused() {
     let session = finished("ddia/5-2", 1);
-    let refused = |frame| {
-        choose(&session, frame)
-            .expect_err("a mistake")
-            .to_string()
-    };
+    let refused = |frame| choose(&session, frame).expect_err("a mistake").to_string();
     assert_eq!(
         refused(between(30, 20)),
         "the window ends at 20.000 ms, which is not after its start at 30.000 ms"
@@ -437,8 +426,7 @@ fn what_people_write_into_files_can_not_break_the_picture() {
 #[test]
 fn timelines_of_runs_show_the_culprit_and_the_faults() {
     let session = finished("ddia/5-3", 1);
-    let text =
-        timeline::of_run(&session, "ddia/5-3", None, Theme::Auto).expect("a picture");
+    let text = timeline::of_run(&session, "ddia/5-3", None, Theme::Auto).expect("a picture");
     let document = Document::parse(&text).expect("XML");
     stays_inside(&document);
     assert_eq!(of_class(&document, "culprit").count(), 1);

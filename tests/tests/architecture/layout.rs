@@ -14,31 +14,31 @@ use super::{
 fn the_page_lists_the_imports_of_each_manifest() {
     page_says("A crate imports only the crates that are listed beside it");
     page_says("The table omits imports of `codec`, `ordered`, `sim` and `text`.");
-    let position = |name: &str| rows().position(|(it, _)| it.rsplit('/').next() == Some(name));
-    for (folder, listed) in rows().filter(|(_, imports)| *imports != "any") {
-        let own = |header: &str| {
-            let all = table(folder, header);
-            let mut names = Vec::from_iter(
-                all.iter()
-                    .filter_map(|(name, _)| name.strip_prefix("seedbed-")),
-            );
-            // Even the omitted crates must come earlier in the table.
-            let place = rows().position(|(it, _)| it == folder);
-            assert!(names.iter().all(|it| position(it) < place), "{folder}");
-            names.retain(|it| !["codec", "ordered", "sim", "text"].contains(it));
-            if listed == "its subfolders" {
-                names.retain(|it| !root().join(folder).join(it).is_dir());
-            }
-            names.join(", ")
-        };
-        let mut imports = own("[dependencies]");
+    let folders = Vec::from_iter(rows().map(|(folder, _)| folder));
+    let rows = rows().enumerate();
+    for (place, (folder, listed)) in rows.filter(|(_, (_, imports))| *imports != "any") {
+        let listed = BTreeSet::from_iter(listed.split(", ").filter(|it| !it.is_empty()));
         let manifest = read(&format!("{folder}/Cargo.toml"));
-        for header in manifest.lines().filter(|it| it.ends_with(".dependencies]")) {
-            if !own(header).is_empty() {
-                imports += &format!("; natively also {}", own(header));
+        let headers = manifest
+            .lines()
+            .filter(|it| *it == "[dependencies]" || it.ends_with(".dependencies]"));
+        let mut imports = BTreeSet::new();
+        for (name, _) in headers.flat_map(|header| table(folder, header)) {
+            let Some(name) = name.strip_prefix("seedbed-") else {
+                continue;
+            };
+            // Even the omitted crates must come earlier in the table.
+            let mut earlier = folders[..place].iter();
+            let imported = earlier.find(|it| it.rsplit('/').next() == Some(name));
+            let imported = imported.unwrap_or_else(|| panic!("{folder} imports {name}"));
+            let siblings = format!("{}/*", top_folder(imported));
+            if listed.contains(siblings.as_str()) {
+                imports.insert(siblings);
+            } else if !["codec", "ordered", "sim", "text"].contains(&name) {
+                imports.insert(name.to_owned());
             }
         }
-        let listed = listed.trim_start_matches("its subfolders");
+        let imports = BTreeSet::from_iter(imports.iter().map(String::as_str));
         assert_eq!(listed, imports, "the page and {folder}/Cargo.toml");
     }
 }

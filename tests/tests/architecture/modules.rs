@@ -113,7 +113,6 @@ fn plans_know_no_language_and_no_way_of_storing_rows() {
 fn checkers_see_the_history_alone() {
     page_says("They see no replica, log or trace.");
     let checkers = production("scenarios/checkers/src/checkers");
-    have_no_word(&checkers, &["seedbed_protocols"]);
     name_only(
         &checkers,
         "seedbed_sim",
@@ -124,7 +123,6 @@ fn checkers_see_the_history_alone() {
     // verifies.
     name_only(&checkers, "crate", &["checkers", "history", "measures"]);
     let history = production("scenarios/checkers/src/history");
-    have_no_word(&history, &["seedbed_protocols"]);
     let allowed = ["EventId", "Instant", "Span", "shared"];
     name_only(&history, "seedbed_sim", &allowed);
     name_only(&history, "crate", &["history"]);
@@ -133,7 +131,6 @@ fn checkers_see_the_history_alone() {
 #[test]
 fn reports_are_made_of_facts_and_not_of_runs() {
     let reports = production("scenarios/report/src");
-    have_no_word(&reports, &["seedbed_protocols"]);
     name_only(&reports, "seedbed_sim", &["EventId", "Instant", "Span"]);
     name_only(
         &reports,
@@ -164,7 +161,6 @@ fn failovers_are_told_from_reigns_and_histories() {
         .filter(|source| source.path == "scenarios/checkers/src/failovers.rs")
         .collect();
     assert_eq!(failovers.len(), 1);
-    have_no_word(&failovers, &["seedbed_protocols"]);
     name_only(&failovers, "seedbed_sim", &["EventId", "Instant", "Span"]);
     name_only(&failovers, "crate", &["history"]);
 }
@@ -173,7 +169,6 @@ fn failovers_are_told_from_reigns_and_histories() {
 fn measures_see_what_checkers_see() {
     page_says("**Measures** see what checkers see, and report amounts instead of verdicts");
     let measures = production("scenarios/checkers/src/measures");
-    have_no_word(&measures, &["seedbed_protocols"]);
     name_only(&measures, "seedbed_sim", &["EventId", "Instant", "Span"]);
     name_only(&measures, "crate", &["checkers", "history"]);
 }
@@ -182,7 +177,6 @@ fn measures_see_what_checkers_see() {
 fn bounds_are_held_against_facts_and_not_against_runs() {
     page_says("**Bounds** are compared with facts that a session gathers");
     let bounds = production("scenarios/checkers/src/bounds");
-    have_no_word(&bounds, &["seedbed_protocols"]);
     name_only(&bounds, "seedbed_sim", &["EventId", "Instant", "Span"]);
     name_only(&bounds, "crate", &["failovers", "history", "measures"]);
 }
@@ -265,17 +259,23 @@ fn outside_of_the_families_nobody_names_a_protocol() {
     }
 }
 
-/// Returns the protocols that a file names by a variant, by a module or in a string.
+/// Returns the protocols that a file names by a variant, by a crate or in a string.
 fn protocols_in(source: &Source) -> Vec<String> {
     let variants = ["Protocol", "ServiceKind"].map(|it| source.names_of(it));
     let mut named = Vec::from_iter(variants.into_iter().flatten());
     named.retain(|it| it.starts_with(char::is_uppercase));
-    // The `state` module is shared by all protocols, so it does not count as a protocol.
-    let replication = source.names_of("seedbed_protocols::replication");
-    named.extend(replication.into_iter().filter(|it| it != "state"));
-    let modules = source.names_of("seedbed_protocols").into_iter();
-    named
-        .extend(modules.filter(|it| ["partitioning", "services", "transactions"].contains(&&**it)));
+    let crates = [
+        "single_leader",
+        "multi_leader",
+        "leaderless",
+        "chain",
+        "tables",
+        "partitioning",
+        "services",
+        "transactions",
+    ];
+    let crates = crates.map(|it| format!("seedbed_{it}"));
+    named.extend(crates.into_iter().filter(|it| source.has_word(it)));
     let names = ["single-leader", "multi-leader", "leaderless", "partitioned"];
     let strings = names.map(|it| format!("\"{it}\""));
     // These names are also ordinary words, so only a comparison counts.
@@ -353,7 +353,6 @@ fn the_program_draws_views_and_computes_no_meaning() {
         "From `sim`, the program uses only basic types (identifiers, times, faults, the seed) and the real directory that it lends to an engine.",
     );
     let program = sources_under("tui");
-    have_no_word(&program, &["seedbed_protocols"]);
     let words = [
         "Instant",
         "Span",
@@ -372,12 +371,11 @@ fn the_program_draws_views_and_computes_no_meaning() {
     let panels = ["panels", "figures", "pages"]
         .map(|it| production(&format!("tui/lab/src/{it}")))
         .concat();
-    name_only(&panels, "seedbed_scenarios", &["view"]);
-    name_only(
-        &production("tui/lab/src/figures"),
-        "seedbed_scenarios",
-        &["view"],
-    );
+    name_only(&panels, "seedbed_view", &["view"]);
+    let others = libraries().filter_map(|it| it.strip_prefix("scenarios/"));
+    for name in others.filter(|it| !["text", "view"].contains(it)) {
+        have_no_word(&panels, &[&format!("seedbed_{name}")]);
+    }
 }
 
 #[test]

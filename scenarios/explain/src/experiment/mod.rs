@@ -185,12 +185,7 @@ impl Variant {
     }
 
     /// A run of a scenario that was derived from this variant, at its start.
-    pub(crate) fn open_changed(
-        &self,
-        scenario: Scenario,
-        seed: Seed,
-        keep: Keep,
-    ) -> Session {
+    pub(crate) fn open_changed(&self, scenario: Scenario, seed: Seed, keep: Keep) -> Session {
         seedbed_session::open_with_nodes(self.nodes, &self.name, scenario, seed, keep, &())
     }
 

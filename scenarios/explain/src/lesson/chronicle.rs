@@ -100,12 +100,7 @@ fn trouble_lane(name: &str, from: Instant, to: Instant, words: &str) -> Lane {
 
 /// Keeps the lanes of the nodes that have periods, and of replicas that can answer reads alone. It
 /// adds the roles and the shares of the reads, which explain a run's throughput.
-fn with_roles(
-    finished: &Session,
-    view: &View,
-    history: &History,
-    nodes: Vec<Lane>,
-) -> Vec<Lane> {
+fn with_roles(finished: &Session, view: &View, history: &History, nodes: Vec<Lane>) -> Vec<Lane> {
     let reads = history
         .operations()
         .filter(|read| read.is_ok() && !read.is_update());

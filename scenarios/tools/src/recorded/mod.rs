@@ -11,8 +11,8 @@ mod source_line;
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{DropReason, Group, Instant, NodeId, fault};
 
-pub use self::source_line::ReadError;
 use self::read::{Event, Header};
+pub use self::source_line::ReadError;
 
 /// The number of messages of one kind on one link after which further ones count as heartbeats.
 const REPEATS_SHOWN: u32 = 1;

@@ -330,12 +330,7 @@ fn save(
 
 /// Returns a task that explains an incident. Each slice runs one stage, so the cause is on the
 /// screen before the first rerun starts.
-fn explain(
-    lab: &Lab,
-    finished: Session,
-    index: usize,
-    stages: &'static [Stage],
-) -> Slices {
+fn explain(lab: &Lab, finished: Session, index: usize, stages: &'static [Stage]) -> Slices {
     let (variant, seed) = (lab.branches.current().variant.clone(), Seed(lab.view.seed));
     let incident = Arc::clone(&lab.incidents()[index]);
     let (mut stages, mut so_far) = (stages.iter(), None);

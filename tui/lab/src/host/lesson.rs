@@ -51,12 +51,7 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    pub(super) fn of(
-        finished: &Session,
-        mut story: Story,
-        about: &About,
-        people: &People,
-    ) -> Self {
+    pub(super) fn of(finished: &Session, mut story: Story, about: &About, people: &People) -> Self {
         if finished.position() <= TRIED_EVENTS_MAX {
             story.add_cause(about.current.scenario(), finished);
         }

@@ -385,10 +385,7 @@ impl Host {
                 if lab.is_at_start() && lab.lesson.opening.is_none() {
                     // A fork of an external program would start its processes.
                     let protocol = &lab.branches.current().variant.scenario().cluster.protocol;
-                    let session = self
-                        .session
-                        .as_ref()
-                        .filter(|_| !protocol.needs_program());
+                    let session = self.session.as_ref().filter(|_| !protocol.needs_program());
                     lab.lesson.opening = session.map(opening::opening);
                 }
             }

@@ -85,7 +85,8 @@ fn without_a_launcher_a_program_falls_back_and_says_why() {
     let program = native::open(None, &script.path, &[], Vec::new(), None).expect("a program");
     assert_eq!(program.tier(), Tier::Recorded);
     assert!(program.fallback_reason().is_some());
-    let forced = native::open(None, &script.path, &[], Vec::new(), Some(Tier::Exact)).expect_err("no launcher");
+    let forced = native::open(None, &script.path, &[], Vec::new(), Some(Tier::Exact))
+        .expect_err("no launcher");
     assert!(
         forced
             .to_string()

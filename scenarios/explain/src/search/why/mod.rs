@@ -92,11 +92,7 @@ pub type Progress<'a> = &'a (dyn Fn(&str, u64) -> bool + Sync);
 
 /// Returns the cause of an incident in `finished` and the events that led to it. `finished` must be
 /// a fully recorded run of `scenario`.
-pub fn trace(
-    scenario: &Scenario,
-    finished: &Session,
-    incident: &IncidentView,
-) -> ExplanationView {
+pub fn trace(scenario: &Scenario, finished: &Session, incident: &IncidentView) -> ExplanationView {
     match Recording::new(scenario, finished) {
         Some(run) => investigate(&run, incident).finish(),
         None => ExplanationView {

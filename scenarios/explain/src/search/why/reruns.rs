@@ -111,11 +111,7 @@ impl<'a> Reruns<'a> {
 
     /// Returns whether the scenario alone reproduces the original run. It does not if a fault was
     /// injected by hand, for example.
-    pub(super) fn reproduces(
-        &mut self,
-        scenario: &Scenario,
-        original: &Session,
-    ) -> Option<bool> {
+    pub(super) fn reproduces(&mut self, scenario: &Scenario, original: &Session) -> Option<bool> {
         Some(self.result(scenario)?.digest == original.digest())
     }
 
@@ -213,10 +209,8 @@ impl<'a> Reruns<'a> {
     /// Runs a scenario at the original seed, and gives up early on a long run that is no cure.
     pub(super) fn screen(&mut self, scenario: &Scenario) -> Screened {
         let steps_max = GROWTH_MAX * self.length.max(SHORT_RUN_STEPS);
-        let has_violation = |run: &Session| {
-            run.position() > SHORT_RUN_STEPS
-                && run.evidence().finding_count() > 0
-        };
+        let has_violation =
+            |run: &Session| run.position() > SHORT_RUN_STEPS && run.evidence().finding_count() > 0;
         let is_futile = |run: &Session| run.position() > steps_max || has_violation(run);
         match self.run_until(scenario, self.seed, Keep::Digest, &is_futile) {
             Some(run) if run.is_over() => Screened::Finished(run),
@@ -226,12 +220,7 @@ impl<'a> Reruns<'a> {
     }
 
     /// Runs a scenario to its end. Returns `None` if the search has to stop.
-    pub(super) fn run(
-        &mut self,
-        scenario: &Scenario,
-        seed: Seed,
-        keep: Keep,
-    ) -> Option<Session> {
+    pub(super) fn run(&mut self, scenario: &Scenario, seed: Seed, keep: Keep) -> Option<Session> {
         self.run_until(scenario, seed, keep, &|_| false)
     }
 
