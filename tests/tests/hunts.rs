@@ -4,7 +4,7 @@ use std::fs;
 use std::ops::Range;
 
 use seedbed_explain::search::every_fault::{EveryFault, Searched};
-use seedbed_explain::search::hunt::{Hazard, Hunt, Strategy};
+use seedbed_explain::search::hunt::{Hazard, Hunt};
 use seedbed_explain::search::shrink::OneByOne;
 use seedbed_explain::sweep::{FileHeader, Header, Seeds, Until};
 use seedbed_model::file::{self, Scenario};
@@ -38,7 +38,7 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
             if number >= clusters && is_covered(faults, successes) {
                 break;
             }
-            let hunt = Hunt::new(&cluster(mode, number)).strategy(Strategy::default());
+            let hunt = Hunt::new(&cluster(mode, number));
             for seed in number * seeds..(number + 1) * seeds {
                 let (result, finding) = hunt.run(seed);
                 // A hunt counts every loss, although some modes allow it.
@@ -99,7 +99,7 @@ fn the_file_of_a_hunted_run_repeats_it_in_every_family() {
         "transactions/percolator-crash",
         "broker/rebalance",
     ] {
-        let mut hunt = Hunt::new(&scenario(name)).strategy(Strategy::default());
+        let mut hunt = Hunt::new(&scenario(name));
         for &hazard in Hazard::OPTIONAL {
             hunt = hunt.clone().with(hazard).unwrap_or(hunt);
         }
@@ -121,9 +121,7 @@ fn a_moving_partition_comes_with_bursts_of_requests() {
          election = { timeout = '150ms' }\nacknowledgement = 'majority'\n\
          [[load]]\nname = 'users'\nkind = 'closed'\nclients = 3\nthink = '100ms'",
     );
-    let hunted = Hunt::new(&original)
-        .strategy(Strategy::Coordinated)
-        .scenario(237);
+    let hunted = stored(Hunt::new(&original), Some("coordinated")).scenario(237);
     let holds = |it: &&Fault| {
         matches!(
             it,
@@ -146,10 +144,17 @@ fn a_moving_partition_comes_with_bursts_of_requests() {
     assert_eq!(parse(&file::write(&hunted)).steps, hunted.steps);
 }
 
+/// Continues a stored hunt whose lines name `strategy`.
+fn stored(hunt: Hunt, strategy: Option<&str>) -> Hunt {
+    let line =
+        serde_json::json!({"faults": 0, "kinds": [], "undecided": false, "strategy": strategy});
+    hunt.continuing(&serde_json::from_value(line).unwrap())
+}
+
 /// Asserts that some seed violates `check` with the bug, and passes without it.
 fn assert_caught(name: &str, bug: &dyn std::any::Any, check: &str, mut seeds: Range<u64>) {
-    // The known seeds are those of this strategy.
-    let hunt = Hunt::new(&scenario(name)).strategy(Strategy::Independent);
+    // The known seeds are those of the oldest files, whose runs must not change.
+    let hunt = stored(Hunt::new(&scenario(name)), None);
     let seed = seeds.find(|it| {
         hunt.run_with_bug(*it, bug)
             .0
@@ -224,7 +229,7 @@ fn a_hunt_finds_the_stale_read_of_a_deposed_leader() {
 
 /// Returns the default hunt of a scenario without faults.
 fn aimed(text: &str) -> Hunt {
-    Hunt::new(&parse(&format!("schema = 1\ntitle = 't'\n{text}"))).strategy(Strategy::Aimed)
+    Hunt::new(&parse(&format!("schema = 1\ntitle = 't'\n{text}")))
 }
 
 /// Asserts that one of the first seeds violates `check`, and that its file repeats the run. Returns
@@ -340,7 +345,7 @@ fn a_hunt_lists_as_not_tried_the_faults_that_it_cannot_check_or_place() {
         ]
         cluster = { protocol = 'multi-leader', replicas = 2, conflicts = 'merge' }";
     assert!(untried(merging).ends_with("slow disks, torn or reordered writes, disk errors"));
-    let coordinated = aimed(merging).strategy(Strategy::Coordinated);
+    let coordinated = stored(aimed(merging), Some("coordinated"));
     assert!(coordinated.run(3).0.line.hunt.unwrap().undecided);
     assert_passes(&aimed(merging), 3);
     // Loss counts whatever the file expects.

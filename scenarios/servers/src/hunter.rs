@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::time::Instant;
 
-use seedbed_explain::search::hunt::{Hunt, Strategy};
+use seedbed_explain::search::hunt::Hunt;
 use seedbed_explain::search::shrink::{self, Lab, OneByOne, ShrinkError, Watch};
 use seedbed_explain::search::{Finding, Replay, why};
 use seedbed_explain::sweep::{FileHeader, Header, Seeds, Tally, Until};
@@ -46,7 +46,7 @@ impl<'a> Hunter<'a> {
         let protocols = Protocols::BUILT_IN.with_records(records);
         let (scenario, _) = files::read(&options.file, protocols)?;
         check_programs(&scenario, &options.servers).map_err(|why| format!("{name} {why}"))?;
-        let mut hunt = Hunt::new(&scenario).strategy(Strategy::default());
+        let mut hunt = Hunt::new(&scenario);
         for &hazard in &options.hazards {
             hunt = hunt.with(hazard).map_err(|why| format!("{name}: {why}"))?;
         }

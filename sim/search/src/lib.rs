@@ -19,4 +19,4 @@ pub use problem::Problem;
 pub use replayed::Replayed;
 pub use seedbed_sim::*;
 pub use shared_disk::SharedDisk;
-pub use strategy::{Hazard, Strategy};
+pub use strategy::Hazard;

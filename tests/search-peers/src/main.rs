@@ -14,7 +14,7 @@ use std::fmt::Debug;
 use std::process::ExitCode;
 
 use cpu_time::ProcessTime;
-use seedbed_search::{Hunt, Problem, Process, Strategy};
+use seedbed_search::{Hunt, Problem, Process};
 
 use self::models::{paxos, raft, register, two_phase_commit};
 
@@ -56,35 +56,16 @@ fn main() -> ExitCode {
 
 fn hunts() -> bool {
     println!("Median events to the first failure in {TRIALS} trials.");
-    println!("The default strategy should take at most 1.1 times the events of `coordinated`.\n");
-    println!("Raft, with independent faults.");
-    let independent = medians(&raft::MISTAKES, |bug| {
-        raft::hunt(bug).strategy(Strategy::Independent)
-    });
-    println!("Raft. The goal is a mean of 40,000, and none above that of independent faults.");
-    let (raft, is_raft_close) = compare(&raft::MISTAKES, raft::hunt);
+    println!("Raft. The goal is a mean of 40,000.");
+    let raft = medians(&raft::MISTAKES, raft::hunt);
     println!("Multi-Paxos. The goal is a mean of 150,000, and no median above 600,000.");
-    let (paxos, is_paxos_close) = compare(&paxos::BUGS, paxos::hunt);
-    println!("A quorum register.");
-    let (_, is_register_close) = compare(&register::MISTAKES, register::hunt);
-    is_raft_close
-        && is_paxos_close
-        && is_register_close
-        && raft.mean <= independent.mean.min(40_000.0)
+    let paxos = medians(&paxos::BUGS, paxos::hunt);
+    println!("A quorum register. The goal is a mean of 25,000.");
+    let register = medians(&register::MISTAKES, register::hunt);
+    raft.mean <= 40_000.0
         && paxos.mean <= 150_000.0
         && paxos.highest <= 600_000
-}
-
-/// Returns the medians of the default strategy, and whether they are close to the coordinated ones.
-fn compare<B: Copy + Debug, P: Process>(
-    bugs: &[B],
-    hunt: impl Fn(Option<B>) -> Hunt<P>,
-) -> (Medians, bool) {
-    println!(" coordinated");
-    let before = medians(bugs, |bug| hunt(bug).strategy(Strategy::Coordinated));
-    println!(" {}", Strategy::default().name());
-    let default = medians(bugs, hunt);
-    (default, default.mean <= 1.1 * before.mean)
+        && register.mean <= 25_000.0
 }
 
 fn slow() -> bool {

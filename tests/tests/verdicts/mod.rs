@@ -4,7 +4,7 @@ mod random;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use seedbed_explain::search::hunt::{Hunt, Strategy};
+use seedbed_explain::search::hunt::Hunt;
 use seedbed_explain::search::why;
 use seedbed_model::catalog::CATALOG;
 use seedbed_model::file::Scenario;
@@ -46,7 +46,7 @@ fn run(scenario: &Scenario, seed: u64, explains: bool) -> Report {
 }
 
 fn hunt(scenario: &Scenario, seeds: impl IntoIterator<Item = u64>) {
-    let hunt = Hunt::new(scenario).strategy(Strategy::default());
+    let hunt = Hunt::new(scenario);
     for seed in seeds {
         if let (_, Some(finding)) = hunt.run(seed) {
             let mut replay = session::open(

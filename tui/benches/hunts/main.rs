@@ -10,7 +10,7 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 
 use rayon::prelude::*;
-use seedbed_explain::search::hunt::{Hunt, Strategy};
+use seedbed_explain::search::hunt::Hunt;
 use seedbed_explain::sweep::{FileHeader, Header, Seeds, Tally, Until};
 use seedbed_model::file::Scenario;
 use seedbed_session::{self as session, Keep};
@@ -25,7 +25,7 @@ const MEDIAN_MAX: u64 = 50;
 const CURED_SEEDS: u64 = 2_000;
 const TRIALS: u64 = 11;
 
-/// The first seed of the first trial. The strategies were tuned on lower seeds.
+/// The first seed of the first trial. The strategy was tuned on lower seeds.
 const FIRST_SEED: u64 = 1_000_000;
 
 /// The number of seeds after which a trial gives up.
@@ -43,24 +43,22 @@ fn main() -> io::Result<ExitCode> {
     let mut out = io::stdout();
     writeln!(
         out,
-        "| design | fails without faults | aimed | coordinated | cured |\n|---|--:|--:|--:|---|"
+        "| design | fails without faults | seeds | cured |\n|---|--:|--:|---|"
     )?;
     let mut missed = Vec::new();
     for design in designs {
         let flawed = design.scenario(design.flaw);
-        let [aimed, coordinated] = [Strategy::Aimed, Strategy::Coordinated]
-            .map(|strategy| median_seeds(design, &Hunt::new(&flawed).strategy(strategy)));
+        let median = median_seeds(design, &Hunt::new(&flawed));
         let cured = hunt_cured(design);
-        if aimed > MEDIAN_MAX || cured.is_err() {
+        if median > MEDIAN_MAX || cured.is_err() {
             missed.push(design.name);
         }
         writeln!(
             out,
-            "| {} | {} of {CALM_SEEDS} | {} | {} | {} |",
+            "| {} | {} of {CALM_SEEDS} | {} | {} |",
             design.name,
             calm_failures(&flawed),
-            seeds_text(aimed),
-            seeds_text(coordinated),
+            seeds_text(median),
             cured.err().as_deref().unwrap_or("passes"),
         )?;
     }
@@ -92,7 +90,7 @@ fn median_seeds(design: &Design, hunt: &Hunt) -> u64 {
 /// Hunts the cured version, and returns the reason if it does not pass.
 fn hunt_cured(design: &Design) -> Result<(), String> {
     let scenario = design.scenario(design.cure);
-    let hunt = Hunt::new(&scenario).strategy(Strategy::Aimed);
+    let hunt = Hunt::new(&scenario);
     let (from, to) = (1, 1 + CURED_SEEDS);
     let header = Header::new(design.name, "", &scenario, Seeds { from, to }, Until::First);
     let mut tally = Tally::for_file(&hunt.header(FileHeader::new(header, &scenario, Vec::new())));

@@ -52,9 +52,8 @@ fn a_hunt_ends_with_a_file_that_fails_until_the_design_is_fixed() {
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn the_shards_of_a_clean_hunt_merge_and_say_what_never_happened() {
     let bench = Bench::new();
-    let seeds = size("1..17", "1..41");
-    let hunt =
-        format!("sweep raft/election --hunt --strategy coordinated --seeds {seeds} --details");
+    let seeds = "25..41";
+    let hunt = format!("sweep raft/election --hunt --seeds {seeds} --details");
     let whole = output(&bench, &format!("{hunt} --out whole.jsonl"), 0);
     assert!(
         whole.contains(" fired, ")

@@ -2,6 +2,9 @@
 
 use crate::bench::{Bench, text};
 
+/// A failed hunt of that scenario under the oldest strategy.
+const OLDER_HUNT: &str = include_str!("older-hunt.jsonl");
+
 /// A scenario whose runs are short, and fail if the read comes too early.
 fn bench() -> Bench {
     let bench = Bench::new();
@@ -110,8 +113,7 @@ fn shards_that_ran_out_of_time_merge_and_resume() {
 #[test]
 fn a_shard_names_its_failure_by_the_seed_and_the_merge_names_that_file() {
     let bench = bench();
-    let hunt =
-        "sweep s.toml --hunt --shrink-seconds 0 --with drifting-clocks --strategy independent";
+    let hunt = "sweep s.toml --hunt --shrink-seconds 0 --with drifting-clocks";
     let seed =
         json(&bench, &format!("{hunt} --shard 1/1 --out 1.jsonl"), 1)["first_failing"].clone();
     let merged = text(&bench.ends("merge 1.jsonl", 1).stdout);
@@ -119,20 +121,27 @@ fn a_shard_names_its_failure_by_the_seed_and_the_merge_names_that_file() {
         merged.contains(&format!("saved as  s-failure-{seed}.toml")),
         "{merged}"
     );
-    assert!(
-        merged.contains(" --strategy independent --with drifting-clocks\n"),
-        "{merged}"
-    );
+    assert!(merged.contains(" --with drifting-clocks\n"), "{merged}");
 
     let resume = "sweep s.toml --hunt --shrink-seconds 0 --shard 1/1 --out 1.jsonl --resume";
     assert!(bench.refuses(resume).contains("another --with"));
     let resume = format!("{resume} --with drifting-clocks");
     assert_eq!(json(&bench, &resume, 1)["first_failing"], seed);
+}
+
+#[test]
+fn a_failure_in_an_older_hunt_is_repeated_by_resuming_its_file() {
+    let bench = bench();
+    let hunt = "sweep s.toml --hunt --seeds 1..1001 --shard 1/1 --out 1.jsonl";
+    bench.put("1.jsonl", OLDER_HUNT);
+    let merged = text(&bench.ends("merge 1.jsonl", 1).stdout);
     assert!(
-        bench
-            .refuses(&*format!("{resume} --strategy coordinated"))
-            .contains("--strategy independent")
+        merged.ends_with(&format!("explain   seedbed {hunt} --resume\n")),
+        "{merged}"
     );
+    let resumed = json(&bench, &format!("{hunt} --resume --shrink-seconds 0"), 1);
+    assert_eq!(resumed["finding"]["seed"], resumed["first_failing"]);
+    assert!(!bench.get("1.jsonl").contains("strategy"));
 }
 
 #[test]

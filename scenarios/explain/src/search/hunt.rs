@@ -10,8 +10,8 @@ use seedbed_checkers::checkers::{CheckId, ExpectedVerdict};
 use seedbed_model::families::{Harness, hunting};
 use seedbed_model::file::{self, Protocols, Scenario};
 use seedbed_report::{Conclusion, VerdictReport};
-use seedbed_search::strategy::{Adversary, Strike, Target};
-pub use seedbed_search::{Hazard, Strategy};
+pub use seedbed_search::Hazard;
+use seedbed_search::strategy::{Adversary, Strike, Target, Version};
 use seedbed_session::steered::{self, Bursts, Hunted};
 use seedbed_sim::{CrashPolicy, Fault, Instant, Seed, Span, Stream};
 
@@ -24,7 +24,7 @@ use crate::sweep::{FileHeader, FileLine, HuntCoverage, HuntScope, SeedResult, Un
 pub struct Hunt {
     claims: Claims,
     target: Target,
-    strategy: Strategy,
+    version: Version,
     variants: Vec<Scenario>,
 }
 
@@ -38,16 +38,18 @@ impl Hunt {
         }
         Self {
             target: hunting::target(scenario),
-            strategy: Strategy::default(),
+            version: Version::CURRENT,
             variants: variants::of(&claims.scenario),
             claims,
         }
     }
 
-    /// Sets the way in which seeds become faults.
+    /// Gives seeds the runs that they have in the stored hunt to which `line` belongs, which an older
+    /// version may have begun.
     #[must_use]
-    pub fn strategy(self, strategy: Strategy) -> Self {
-        Self { strategy, ..self }
+    pub fn continuing(self, line: &HuntCoverage) -> Self {
+        let version = line.version().unwrap_or(self.version);
+        Self { version, ..self }
     }
 
     /// Adds one of the [optional](Hazard::OPTIONAL) classes of faults.
@@ -87,7 +89,7 @@ impl Hunt {
     pub fn header(&self, mut header: FileHeader) -> FileHeader {
         let descriptor = self.claims.scenario.descriptor();
         let strings = |words: &[&str]| words.iter().map(|it| (*it).to_owned()).collect();
-        let target = self.target_of_strategy();
+        let target = self.checkable_target();
         // An outside program's writes are torn by its own disk, in any crash.
         let tears = is_drawn(&target, Hazard::Crashes) && tears_writes(&self.claims.scenario);
         let (tried, mut untried): (Vec<Hazard>, Vec<_>) = Hazard::ALL.iter().partition(|hazard| {
@@ -150,8 +152,7 @@ impl Hunt {
             .map(|check| check.expecting(ExpectedVerdict::Holds).to_string())
             .collect();
         line.hunt = Some(HuntCoverage {
-            strategy: (self.strategy != Strategy::Independent)
-                .then(|| self.strategy.name().to_owned()),
+            strategy: self.version.stored_name().map(str::to_owned),
             faults: hunted.faults,
             incomplete: skips_steps(&self.claims.scenario, &report),
             kinds: hunted.kinds.into_iter().map(str::to_owned).collect(),
@@ -171,12 +172,12 @@ impl Hunt {
         self.hunted(seed, &()).scenario
     }
 
-    /// Returns the target, for [`Strategy::Aimed`] without the faults whose result cannot be checked.
-    fn target_of_strategy(&self) -> Target {
+    /// Returns the target without the faults whose result cannot be checked. Older versions drew them.
+    fn checkable_target(&self) -> Target {
         let mut target = self.target.clone();
         // Values that replicas have merged match no write, so any fault of a disk would leave
         // durability undecided.
-        if self.strategy == Strategy::Aimed
+        if self.version == Version::CURRENT
             && self.claims.includes(CheckId::plain("durability"))
             && self.claims.scenario.descriptor().makes_values.is_some()
         {
@@ -188,8 +189,7 @@ impl Hunt {
 
     fn hunted(&self, seed: u64, planted: &dyn Any) -> Hunted {
         let adversary =
-            Adversary::with_strategy(Seed(seed), self.target_of_strategy(), self.strategy)
-                .fully_aimed();
+            Adversary::new(Seed(seed), self.checkable_target(), self.version).fully_aimed();
         let random = &mut Stream::named(Seed(seed), "hunt/tuning");
         let mut scenario = random
             .pick(&self.variants)
@@ -209,10 +209,7 @@ impl Hunt {
         }
         let bursts = Bursts::new(&scenario, Seed(seed));
         // A light load suits only a run that also has bursts.
-        let load_percent = match bursts {
-            Some(_) => adversary.load_percent(),
-            None => Adversary::new(Seed(seed), self.target.clone()).load_percent(),
-        };
+        let load_percent = adversary.load_percent(bursts.is_some());
         for load in &mut scenario.loads {
             variants::scale(load, load_percent);
         }

@@ -1,13 +1,15 @@
 //! The members that a [hunt](crate::search::hunt) adds to a sweep's file, and the summary of a hunt.
 
 use seedbed_checkers::measures::grouped;
+use seedbed_report::shell_word;
 use seedbed_report::text::{paragraph, plural};
-use seedbed_search::{Hazard, Strategy};
+use seedbed_search::Hazard;
+use seedbed_search::strategy::Version;
 use serde::{Deserialize, Serialize};
 
 use super::expected::Expected;
 use super::tally::Remarks;
-use super::{FileLine, Summary, short, text};
+use super::{FileHeader, FileLine, Summary, short, text};
 use crate::search::PROGRESS;
 
 /// The end of the warning about runs that skipped steps of a script.
@@ -45,7 +47,7 @@ pub struct HuntCoverage {
     /// Whether a script's run ended before all its steps had begun.
     #[serde(default)]
     pub incomplete: bool,
-    /// The name of the seed's strategy, or `None` for the independent one.
+    /// The version of the strategy that drew the seed's faults. The oldest files name none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub strategy: Option<String>,
 }
@@ -58,21 +60,32 @@ impl HuntScope {
 }
 
 impl HuntCoverage {
-    /// Returns the seed's strategy, or `None` if this version does not know it.
-    pub fn known_strategy(&self) -> Option<Strategy> {
-        let name = self
-            .strategy
-            .as_deref()
-            .unwrap_or(Strategy::Independent.name());
-        Strategy::ALL.iter().copied().find(|it| it.name() == name)
+    /// Returns the version of the strategy, or `None` if it is newer than this program.
+    pub(crate) fn version(&self) -> Option<Version> {
+        Version::stored(self.strategy.as_deref())
+    }
+}
+
+impl FileHeader {
+    /// Returns the command that resumes the hunt in the file `path`, which has this header.
+    pub fn resume_command(&self, program: &str, path: &str) -> Option<String> {
+        let with = with_options(&self.hunt.as_ref()?.tried);
+        let hunt = text::hunt_command(program, &self.scenario, self.seeds, &self.settings);
+        let counts = if self.counts { " --counts" } else { "" };
+        let (shard, path) = (self.shard, shell_word(path));
+        Some(format!(
+            "{hunt}{with}{counts} --shard {shard} --out {path} --resume"
+        ))
     }
 }
 
 /// Returns the value of `--with` that switches on an optional hazard.
-pub fn option_name(hazard: Hazard) -> String {
+pub fn option_name(hazard: Hazard) -> &'static str {
     match hazard {
-        Hazard::MinorityDown => "minority-down".to_owned(),
-        _ => hazard.name().replace(' ', "-"),
+        Hazard::DriftingClocks => "drifting-clocks",
+        Hazard::LostDisks => "lost-disks",
+        Hazard::MinorityDown => "minority-down",
+        other => other.name(),
     }
 }
 
@@ -81,6 +94,13 @@ fn options(tried: &[String]) -> impl Iterator<Item = Hazard> {
         .iter()
         .copied()
         .filter(|hazard| tried.iter().any(|it| it == hazard.name()))
+}
+
+/// Returns the options, each after a space, that switch on the optional hazards among `tried`.
+fn with_options(tried: &[String]) -> String {
+    options(tried)
+        .map(|hazard| format!(" --with {}", option_name(hazard)))
+        .collect()
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -94,9 +114,9 @@ pub(super) struct HuntTally {
     unseen_notes: Vec<String>,
     undecided_runs: u64,
     incomplete_runs: u64,
-    /// The strategy of the first seed that failed.
+    /// The version of the strategy at the first seed that failed.
     #[serde(skip)]
-    failing_strategy: Option<Strategy>,
+    failing_version: Option<Version>,
 }
 
 impl HuntTally {
@@ -111,14 +131,14 @@ impl HuntTally {
             unseen_notes: scope.notes,
             undecided_runs: 0,
             incomplete_runs: 0,
-            failing_strategy: None,
+            failing_version: None,
         }
     }
 
     pub(super) fn add(&mut self, line: &FileLine) {
         if let Some(coverage) = &line.hunt {
-            if line.failing && self.failing_strategy.is_none() {
-                self.failing_strategy = coverage.known_strategy();
+            if line.failing && self.failing_version.is_none() {
+                self.failing_version = coverage.version();
             }
             self.faults = self.faults.saturating_add(coverage.faults);
             self.undecided_runs += u64::from(coverage.undecided);
@@ -130,13 +150,9 @@ impl HuntTally {
     }
 
     /// Returns the options, each after a space, with which a hunt repeats the seed that failed.
-    pub(super) fn repeating_options(&self) -> String {
-        let strategy = self
-            .failing_strategy
-            .filter(|it| *it != Strategy::default());
-        let strategy = strategy.map(|it| format!(" --strategy {}", it.name()));
-        let hazards = options(&self.tried).map(|it| format!(" --with {}", option_name(it)));
-        strategy.into_iter().chain(hazards).collect()
+    /// There are none if an older version drew that seed's faults.
+    pub(super) fn repeating_options(&self) -> Option<String> {
+        (self.failing_version == Some(Version::CURRENT)).then(|| with_options(&self.tried))
     }
 
     /// Returns the reason why a hunt without a failure is not a pass.

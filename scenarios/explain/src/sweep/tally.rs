@@ -327,12 +327,21 @@ impl Tally {
         self.remarks.hunt.as_ref()?.why_undecided(&self.summary())
     }
 
-    /// Returns the command that shrinks and explains a hunt's failing seed, if there is one.
+    /// Returns the command that shrinks and explains a hunt's failing seed, if there is one and a
+    /// new hunt repeats it.
     pub fn hunt_command(&self, program: &str) -> Option<String> {
         let (seed, hunt) = self.first_failing.zip(self.remarks.hunt.as_ref())?;
-        let command =
-            text::hunt_command(program, &self.header.scenario, seed, &self.remarks.settings);
-        Some(command + &hunt.repeating_options())
+        let seeds = Seeds {
+            from: seed,
+            to: seed + 1,
+        };
+        let command = text::hunt_command(
+            program,
+            &self.header.scenario,
+            seeds,
+            &self.remarks.settings,
+        );
+        Some(command + &hunt.repeating_options()?)
     }
 
     /// Like [`Summary::to_json`], but adds the results of the file's optional members.

@@ -12,7 +12,7 @@ use seedbed_text::layout::{pad, width};
 
 use super::expected::Expected;
 use super::tally::{READ_OUTAGE, Remarks, WRITE_OUTAGE};
-use super::{Rate, Shortest, SpreadRow, Summary, Until, short};
+use super::{Rate, Seeds, Shortest, SpreadRow, Summary, Until, short};
 
 pub(super) fn render(summary: &Summary, remarks: &Remarks, program: &str) -> String {
     let mut out = String::new();
@@ -106,15 +106,12 @@ pub(super) fn operations(totals: &super::Totals) -> String {
 pub(super) fn hunt_command(
     program: &str,
     scenario: &str,
-    seed: u64,
+    seeds: Seeds,
     settings: &[String],
 ) -> String {
     let scenario = seedbed_report::shell_word(scenario);
     with_settings(
-        format!(
-            "{program} sweep {scenario} --hunt --seeds {seed}..{}",
-            seed + 1
-        ),
+        format!("{program} sweep {scenario} --hunt --seeds {seeds}"),
         settings,
     )
 }

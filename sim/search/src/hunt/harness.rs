@@ -17,6 +17,7 @@ use super::saved::{self, Saved, WholeRun};
 use super::search::Seeds;
 use super::{Failure, Hunt, Summary, trace_file};
 use crate::Problem;
+use crate::strategy::Version;
 
 impl<P: Process> Hunt<P> {
     /// Hunts, and prints what was covered.
@@ -110,7 +111,7 @@ impl<P: Process> Hunt<P> {
             Saved::Seed(run) => Some(run.setup(self)),
             Saved::Script { .. } => None,
         });
-        let setup = whole.unwrap_or_else(|| Setup::new(seed, self.strategy));
+        let setup = whole.unwrap_or_else(|| Setup::new(seed, Version::CURRENT));
         if whole.is_none() {
             chosen.push(Saved::Seed(WholeRun::of(self, setup)));
         }

@@ -29,7 +29,7 @@ use seedbed_sim::{
 
 pub use self::report::{Failure, Summary};
 use self::search::Seeds;
-use crate::{Hazard, Strategy};
+use crate::Hazard;
 
 type Requests<P> = dyn Fn(&mut Stream, u64) -> <P as Process>::Request;
 type Tuning<P> = dyn Fn(&mut Stream, &mut Vec<<P as Process>::Config>);
@@ -39,7 +39,7 @@ type Tuning<P> = dyn Fn(&mut Stream, &mut Vec<<P as Process>::Config>);
 /// Each seed has its own faults, network, disks and load. A run fails if an invariant is violated,
 /// if a node panics or halts, or if messages flood the network.
 ///
-/// The default strategy is [`Strategy::Aimed`], as in `seedbed sweep --hunt`.
+/// Its strategy is that of `seedbed sweep --hunt`.
 #[must_use = "a hunt does nothing until it is run"]
 pub struct Hunt<P: Process> {
     configs: Vec<P::Config>,
@@ -50,7 +50,6 @@ pub struct Hunt<P: Process> {
     hazards: Vec<Hazard>,
     /// The hazards that the test asks for by name.
     named_hazards: Vec<Hazard>,
-    strategy: Strategy,
     link: LinkSpec,
     duration: Span,
     settle: Option<Span>,
@@ -81,7 +80,6 @@ impl<P: Process> Hunt<P> {
                     .filter(|it| !Hazard::OPTIONAL.contains(it)),
             ),
             named_hazards: Vec::new(),
-            strategy: Strategy::default(),
             link: LinkSpec::datagram(delay.expect("it is a valid range")),
             duration: Span::from_secs(10),
             settle: None,
@@ -99,7 +97,7 @@ impl<P: Process> Hunt<P> {
     /// Submits requests to random nodes, between 20 and 500 in a run, and bursts of them after notes. `generate` gets the request's
     /// number, from 1, which can serve as a unique value.
     ///
-    /// In a quarter of the seeds of [`Strategy::Aimed`], a request that [fails](seedbed_sim::Outcome::Fail)
+    /// In a quarter of the seeds, a request that [fails](seedbed_sim::Outcome::Fail)
     /// is generated again for the next node, with the same random numbers and a new number.
     pub fn requests<R: Into<P::Request>>(
         mut self,
@@ -143,12 +141,6 @@ impl<P: Process> Hunt<P> {
         self
     }
 
-    /// Sets the way in which seeds become faults. The default is [`Strategy::Aimed`].
-    pub fn strategy(mut self, strategy: Strategy) -> Self {
-        self.strategy = strategy;
-        self
-    }
-
     /// Uses connections instead of datagrams. Messages then keep their order and never arrive twice,
     /// but can still be lost.
     pub fn connections(mut self) -> Self {
@@ -157,7 +149,7 @@ impl<P: Process> Hunt<P> {
     }
 
     /// Sets the time for which each run has faults. The default of 10 s suits timeouts of a few
-    /// hundred milliseconds. A longer run also has longer faults. Under [`Strategy::Aimed`], some
+    /// hundred milliseconds. A longer run also has longer faults. Some
     /// seeds get a further, longer run if the program sets longer timers.
     ///
     /// # Panics

@@ -56,7 +56,7 @@ impl<'a, P: Process> RealTime<'a, P> {
         if self.runs.is_empty() {
             let mut requests = inputs.clone();
             requests.retain(|input| matches!(input, Input::Request { .. }));
-            self.begin(Setup::whole(run.setup.seed, run.setup.strategy), &requests);
+            self.begin(Setup::whole(run.setup.seed, run.setup.version), &requests);
         }
         self.begin(run.setup, &inputs);
     }

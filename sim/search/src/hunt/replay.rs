@@ -11,6 +11,7 @@ use seedbed_sim::{Kind, Process, Seed};
 use super::Hunt;
 use super::run::{Input, Run, Setup};
 use super::script::{Odds, Script};
+use crate::strategy::Version;
 
 /// The smallest number of attempts in a replay, and the limit of its work.
 const ATTEMPTS_MIN: u64 = 200;
@@ -133,7 +134,7 @@ impl Script {
         while !needed.is_subset(&kinds) && work < SURVEY_WORK {
             let setup = Setup {
                 stretch: self.stretch,
-                ..Setup::new(seed, hunt.strategy)
+                ..Setup::new(seed, Version::CURRENT)
             };
             let run = Run::hunting(hunt, setup).finish();
             kinds.extend(run.kinds());

@@ -9,7 +9,7 @@ use seedbed_sim::{Distribution, Instant, NodeId, Process, RequestId, Span, Strea
 
 use super::Hunt;
 use super::run::{EVENTS_MAX, Input, Setup};
-use crate::Strategy;
+use crate::strategy::Version;
 
 /// The name of the random stream from which all requests of a run are generated.
 pub(super) const REQUESTS: &str = "hunt/requests";
@@ -42,7 +42,7 @@ struct Attempt {
 impl Load {
     pub(super) fn new(setup: Setup, receivers: Vec<NodeId>) -> Self {
         // Retries cost events and make the nodes' logs differ, which hides other bugs.
-        let does_retry = setup.strategy == Strategy::Aimed
+        let does_retry = setup.version == Version::CURRENT
             && Stream::named(setup.seed, "hunt/retries").below(4) == 0;
         Self {
             retries: if does_retry { receivers.len() - 1 } else { 0 },

@@ -15,8 +15,8 @@ use super::requests::{Load, RETRY_AFTER};
 use super::timers::{DURATION_MAX, is_worth_a_run};
 use super::watcher::Watcher;
 use super::{Hunt, Summary};
-use crate::strategy::{Adversary, Hazards, Move, Strike, Target};
-use crate::{Hazard, Problem, Strategy, panics, problem};
+use crate::strategy::{Adversary, Hazards, Move, Strike, Target, Version};
+use crate::{Hazard, Problem, panics, problem};
 
 /// The number of events after which a run is cut short.
 pub(super) const EVENTS_MAX: u64 = 500_000;
@@ -28,7 +28,7 @@ pub(super) struct Setup {
     pub(super) seed: Seed,
     /// The seed of the nodes' random numbers and of the messages' delays.
     pub(super) world: Seed,
-    pub(super) strategy: Strategy,
+    pub(super) version: Version,
     /// The hazards that may be drawn, if the hunt has them. A saved seed has those of its failure.
     pub(super) hazards: Hazards,
     /// The share of the hunt's duration that has faults.
@@ -85,22 +85,22 @@ pub(super) struct Run<'a, P: Process> {
 }
 
 impl Setup {
-    pub(super) fn new(seed: Seed, strategy: Strategy) -> Self {
+    pub(super) fn new(seed: Seed, version: Version) -> Self {
         let random = &mut Stream::named(seed, "hunt/calm");
         Self {
-            duration_percent: strategy.duration_percent(seed),
+            duration_percent: version.duration_percent(seed),
             // Some seeds keep the whole calm period, in which a program may relapse.
-            may_end_early: strategy != Strategy::Independent && random.below(16) > 0,
-            ..Self::whole(seed, strategy)
+            may_end_early: version != Version::INDEPENDENT && random.below(16) > 0,
+            ..Self::whole(seed, version)
         }
     }
 
     /// Returns the setup of a run in which neither the faults nor the calm end early.
-    pub(super) fn whole(seed: Seed, strategy: Strategy) -> Self {
+    pub(super) fn whole(seed: Seed, version: Version) -> Self {
         Self {
             seed,
             world: seed,
-            strategy,
+            version,
             hazards: Hazards::ALL,
             duration_percent: 100,
             stretch: 1,
@@ -133,8 +133,7 @@ impl<'a, P: Process> Run<'a, P> {
             hazards: hunt.hazards_in(setup.hazards),
             message_kinds: None,
         };
-        let adversary =
-            Adversary::with_strategy(setup.seed, target, setup.strategy).stretched(setup.stretch);
+        let adversary = Adversary::new(setup.seed, target, setup.version).stretched(setup.stretch);
         if let Some(rules) = adversary.message_rules() {
             run.world.choose_fates(rules);
         }
@@ -148,7 +147,7 @@ impl<'a, P: Process> Run<'a, P> {
         };
         // The usual load is a hundred requests in the time that has faults.
         let whole = hunt.duration.saturating_mul(setup.stretch);
-        let gap = Span::from_nanos((whole.as_nanos() / adversary.load_percent()).max(1));
+        let gap = Span::from_nanos((whole.as_nanos() / adversary.load_percent(true)).max(1));
         let mut load = Load::new(setup, receivers);
         for request in load.planned(hunt, gap, run.requests_end()) {
             run.add(request);
@@ -441,7 +440,7 @@ impl<'a, P: Process> Run<'a, P> {
     fn further_calm(&self) -> Option<Span> {
         let needed = self.watcher.timers.time_for_ticks()?.min(DURATION_MAX);
         let calm = self.hunt.settling_time(self.setup);
-        let may_wait = self.setup.strategy == Strategy::Aimed && self.hunt.settle.is_none();
+        let may_wait = self.setup.version == Version::CURRENT && self.hunt.settle.is_none();
         let is_too_short = is_worth_a_run(needed.as_nanos(), calm.as_nanos().max(1));
         (may_wait && is_too_short).then_some(needed)
     }

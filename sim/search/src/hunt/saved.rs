@@ -22,9 +22,9 @@ use seedbed_sim::{
 use super::Hunt;
 use super::run::Setup;
 use super::script::{Landmark, Odds, Script, Step};
+use crate::Hazard;
 use crate::node::intern;
-use crate::strategy::Hazards;
-use crate::{Hazard, Strategy};
+use crate::strategy::{Hazards, Version};
 
 /// The largest position in the stream of requests. A replay draws that many numbers.
 const DRAW_MAX: u32 = 100_000_000;
@@ -71,7 +71,7 @@ pub(super) enum Saved {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct WholeRun {
     seed: Seed,
-    strategy: Strategy,
+    version: Version,
     hazards: Option<Hazards>,
 }
 
@@ -79,7 +79,7 @@ impl WholeRun {
     pub(super) fn of<P: Process>(hunt: &Hunt<P>, setup: Setup) -> Self {
         Self {
             seed: setup.seed,
-            strategy: setup.strategy,
+            version: setup.version,
             hazards: Some(Hazards::from_iter(hunt.hazards_in(setup.hazards))),
         }
     }
@@ -88,7 +88,7 @@ impl WholeRun {
         let unlisted = UNLISTED_HAZARDS.iter().chain(&hunt.named_hazards);
         Setup {
             hazards: self.hazards.unwrap_or_else(|| unlisted.copied().collect()),
-            ..Setup::new(self.seed, self.strategy)
+            ..Setup::new(self.seed, self.version)
         }
     }
 }
@@ -106,7 +106,7 @@ impl fmt::Display for Saved {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Seed(run) => {
-                write!(f, "{} {}", run.seed, run.strategy.name())?;
+                write!(f, "{} {}", run.seed, run.version.name())?;
                 if let Some(hazards) = run.hazards {
                     write!(f, " with")?;
                     for (word, _) in HAZARDS
@@ -364,17 +364,17 @@ fn read_line(words: &mut Words<'_>, line: usize, all: &mut Vec<Saved>) -> Read<(
         script.steps.push((at, step));
     } else {
         let seed = Seed(words.number("a seed")?);
-        let strategies = Vec::from_iter(Strategy::ALL.iter().map(|it| (it.name(), *it)));
-        let strategy = match words.peek() {
-            Some(_) => words.one_of(&strategies, "a strategy, such as `coordinated`, or a step")?,
-            None => Strategy::Independent,
+        let versions = Version::ALL.map(|version| (version.name(), version));
+        let version = match words.peek() {
+            Some(_) => words.one_of(&versions, "a strategy, such as `coordinated`, or a step")?,
+            None => Version::INDEPENDENT,
         };
         let hazards = (words.peek() == Some("with"))
             .then(|| words.hazards())
             .transpose()?;
         all.push(Saved::Seed(WholeRun {
             seed,
-            strategy,
+            version,
             hazards,
         }));
     }
@@ -686,7 +686,8 @@ mod tests {
         };
         let mut names = BTreeSet::new();
         for seed in (0..60).map(Seed) {
-            let mut strikes = Adversary::new(seed, target.clone()).planned_faults();
+            let mut strikes =
+                Adversary::new(seed, target.clone(), Version::INDEPENDENT).planned_faults();
             strikes.sort_by_key(|it| it.at);
             names.extend(strikes.iter().map(|it| it.fault.name()));
             let mut steps = vec![(Instant::ZERO, Step::Failure { is_at_end: true })];

@@ -27,7 +27,7 @@ use super::run::{Input, Run, Setup};
 use super::saved::request_text;
 use super::timers::stretch_max;
 use crate::Hazard;
-use crate::strategy::{MOMENT, Strike};
+use crate::strategy::{MOMENT, Strike, Version};
 
 /// The largest number of attempts in a replay.
 const ATTEMPTS_MAX: u64 = 10_000;
@@ -238,7 +238,7 @@ impl Script {
                     Seed(random.next_u64())
                 },
                 stretch: self.stretch,
-                ..Setup::whole(self.seed, hunt.strategy)
+                ..Setup::whole(self.seed, Version::CURRENT)
             };
             let timing = match attempt {
                 0 => Timing::Exact,

@@ -8,7 +8,8 @@ use super::run::{Run, Setup};
 use super::saved::Saved;
 use super::timers::{is_worth_a_run, stretch_max};
 use super::{Failure, Hunt, Summary, determinism, shrink};
-use crate::{Problem, Strategy, problem};
+use crate::strategy::Version;
+use crate::{Problem, problem};
 
 /// The number of events that the second half of a stretched run may have without any input.
 const IDLE_EVENTS_MAX: u64 = 60_000;
@@ -55,7 +56,7 @@ impl<P: Process> Hunt<P> {
         }
         let (mut seed, events_before) = (seeds.first, search.summary.events);
         while (seeds.may_go_on)(search.summary.events - events_before) {
-            search.try_seed(Setup::new(Seed(seed), self.strategy), false)?;
+            search.try_seed(Setup::new(Seed(seed), Version::CURRENT), false)?;
             search.summary.fresh = Some((seeds.first, seed, seeds.step));
             seed = seed.wrapping_add(seeds.step);
         }
@@ -122,7 +123,7 @@ impl<'a, P: Process> Search<'a, P> {
         // succeeded has tested so little that it always gets another.
         let has_budget = 3 * self.stretched_events <= self.summary.events;
         let was_useless = run.watcher.requests > 0 && run.watcher.successes == 0;
-        if setup.strategy != Strategy::Aimed || !(has_budget || was_useless || is_saved) {
+        if setup.version != Version::CURRENT || !(has_budget || was_useless || is_saved) {
             return Ok(());
         }
         // A long run can reveal further timers. Each kind is fitted once, because a timer that backs
@@ -145,7 +146,7 @@ impl<'a, P: Process> Search<'a, P> {
         }
         // Heartbeats cost events in proportion to the length, but starting up, faults and requests
         // do not. The second half of a run without any input shows their cost.
-        let whole = Setup::whole(run.setup.seed, run.setup.strategy);
+        let whole = Setup::whole(run.setup.seed, run.setup.version);
         let mut idle = Run::replaying(self.hunt, whole, Vec::new());
         let middle = Instant::from_nanos(self.hunt.duration.as_nanos() / 2);
         idle.advance_while(|idle| idle.world.next_event_at().is_some_and(|at| at < middle));

@@ -36,7 +36,7 @@ pub(super) fn sooner<'a, P: Process>(
         let seed = Seed(run.setup.seed.0.wrapping_add(offset));
         let setup = Setup {
             stretch: run.setup.stretch,
-            ..Setup::new(seed, run.setup.strategy)
+            ..Setup::new(seed, run.setup.version)
         };
         let mut other = Run::hunting(run.hunt, setup);
         other.advance(limit);

@@ -1,4 +1,4 @@
-//! The additions of [`Strategy::Aimed`](super::Strategy::Aimed) to the faults of a coordinated seed.
+//! The faults that are aimed at the nodes where they matter, in addition to the others of a seed.
 //!
 //! Each addition has a random stream of its own, so it shifts no other draw. A target without
 //! clients gets none of them, unless its host asks for one.
@@ -92,7 +92,7 @@ mod tests {
 
     use seedbed_sim::Span;
 
-    use super::super::{Adversary, Strategy, Target};
+    use super::super::{Adversary, Target, Version};
     use super::*;
 
     fn target(clients: u32, hazards: &[Hazard]) -> Target {
@@ -107,8 +107,8 @@ mod tests {
         }
     }
 
-    fn adversaries(target: &Target, strategy: Strategy) -> impl Iterator<Item = Adversary> {
-        (1..=300).map(move |seed| Adversary::with_strategy(Seed(seed), target.clone(), strategy))
+    fn adversaries(target: &Target, version: Version) -> impl Iterator<Item = Adversary> {
+        (1..=300).map(move |seed| Adversary::new(Seed(seed), target.clone(), version))
     }
 
     fn planned(adversaries: impl Iterator<Item = Adversary>) -> Vec<Strike> {
@@ -117,21 +117,21 @@ mod tests {
     }
 
     fn fully_aimed(target: &Target) -> Vec<Strike> {
-        planned(adversaries(target, Strategy::Aimed).map(Adversary::fully_aimed))
+        planned(adversaries(target, Version::CURRENT).map(Adversary::fully_aimed))
     }
 
     #[test]
     fn only_a_host_with_clients_or_one_that_asks_gets_other_faults() {
         let alone = target(0, Hazard::ALL);
         assert_eq!(
-            planned(adversaries(&alone, Strategy::Aimed)),
-            planned(adversaries(&alone, Strategy::Coordinated))
+            planned(adversaries(&alone, Version::CURRENT)),
+            planned(adversaries(&alone, Version::COORDINATED))
         );
         let target = target(2, Hazard::ALL);
-        for strategy in [Strategy::Independent, Strategy::Coordinated] {
+        for version in [Version::INDEPENDENT, Version::COORDINATED] {
             assert_eq!(
-                planned(adversaries(&target, strategy).map(Adversary::fully_aimed)),
-                planned(adversaries(&target, strategy))
+                planned(adversaries(&target, version).map(Adversary::fully_aimed)),
+                planned(adversaries(&target, version))
             );
         }
     }
@@ -140,7 +140,7 @@ mod tests {
     fn a_partition_has_clients_on_both_sides_or_on_neither() {
         let target = target(2, Hazard::ALL);
         let mut counts = BTreeSet::new();
-        for strike in planned(adversaries(&target, Strategy::Aimed)) {
+        for strike in planned(adversaries(&target, Version::CURRENT)) {
             if let Fault::Partition { sides, .. } = strike.fault {
                 let count = |side: &Vec<NodeId>| side.iter().filter(|node| node.0 >= 3).count();
                 counts.insert(Vec::from_iter(sides.iter().map(count)));
@@ -161,7 +161,7 @@ mod tests {
             };
             BTreeSet::from_iter(strikes.into_iter().filter_map(at_client))
         };
-        assert!(at_clients(planned(adversaries(&target, Strategy::Aimed))).is_empty());
+        assert!(at_clients(planned(adversaries(&target, Version::CURRENT))).is_empty());
         assert_eq!(
             at_clients(fully_aimed(&target)),
             BTreeSet::from([Hazard::WrongClocks, Hazard::DriftingClocks])

@@ -38,43 +38,48 @@ use self::rules::NodeRules;
 /// The length of a phase, in a run of up to ten seconds.
 const PHASE_MS: u64 = 2_000;
 
-/// A way of turning seeds into faults. A seed gives the same run under one strategy in every version.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Strategy {
+/// The version of the strategy under which a seed gives its run. Every new seed has the current one.
+/// The others exist only for the seeds that users have stored, and can be obtained only from a
+/// file's name for them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Version(&'static str);
+
+impl Version {
     /// Each fault is drawn by itself.
-    Independent,
+    pub(crate) const INDEPENDENT: Self = Self("independent");
     /// Half of the seeds instead combine partitions, restarts and requests at the moments when the
     /// program makes progress.
-    Coordinated,
-    /// Like [`Coordinated`](Self::Coordinated), with faults and requests aimed at the nodes where
-    /// they matter.
-    #[default]
-    Aimed,
-}
+    const COORDINATED: Self = Self("coordinated");
+    /// Faults and requests are also aimed at the nodes where they matter.
+    pub const CURRENT: Self = Self("aimed");
 
-impl Strategy {
-    /// All strategies.
-    pub const ALL: &[Self] = &[Self::Independent, Self::Coordinated, Self::Aimed];
+    pub(crate) const ALL: [Self; 3] = [Self::INDEPENDENT, Self::COORDINATED, Self::CURRENT];
 
-    /// Returns the strategy's name in files and options.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Independent => "independent",
-            Self::Coordinated => "coordinated",
-            Self::Aimed => "aimed",
-        }
+    /// Returns the version that a file calls `name`. The oldest files name none.
+    pub fn stored(name: Option<&str>) -> Option<Self> {
+        Self::ALL
+            .into_iter()
+            .find(|version| version.0 == name.unwrap_or(Self::INDEPENDENT.0))
+    }
+
+    /// Returns the name that [`stored`](Self::stored) reads.
+    pub fn stored_name(self) -> Option<&'static str> {
+        (self != Self::INDEPENDENT).then_some(self.0)
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        self.0
     }
 
     fn moves_partition(self, seed: Seed) -> bool {
-        self != Self::Independent && Stream::named(seed, "hunt/moves").below(2) == 0
+        self != Self::INDEPENDENT && Stream::named(seed, "hunt/moves").below(2) == 0
     }
 
     /// Returns the share of its duration for which a run of the test runner has faults. Among
     /// independent faults, the later ones often repair what the earlier ones broke.
     pub(crate) fn duration_percent(self, seed: Seed) -> u64 {
         let random = &mut Stream::named(seed, "hunt/length");
-        if self == Self::Independent || self.moves_partition(seed) || random.below(4) == 0 {
+        if self == Self::INDEPENDENT || self.moves_partition(seed) || random.below(4) == 0 {
             100
         } else {
             logarithmic(random, 20, 50)
@@ -246,20 +251,14 @@ enum Style {
 }
 
 impl Adversary {
-    /// Draws the adversary of a seed under [`Strategy::Independent`].
-    pub fn new(seed: Seed, target: Target) -> Self {
-        Self::with_strategy(seed, target, Strategy::Independent)
-    }
-
     /// Draws the adversary of a seed. Its host must call both [`react`](Self::react) and
     /// [`cue`](Self::cue) for every event.
-    pub fn with_strategy(seed: Seed, target: Target, strategy: Strategy) -> Self {
+    pub fn new(seed: Seed, target: Target, version: Version) -> Self {
         assert!(!target.servers.is_empty(), "a hunt needs a node to aim at");
-        let has_partition = strategy.moves_partition(seed) && target.servers.len() > 2;
+        let has_partition = version.moves_partition(seed) && target.servers.len() > 2;
         // Requests make the nodes' logs differ, which hides the bugs that need them to be equal.
         let has_bursts = has_partition
-            || strategy != Strategy::Independent
-                && Stream::named(seed, "hunt/bursts").below(2) == 0;
+            || version != Version::INDEPENDENT && Stream::named(seed, "hunt/bursts").below(2) == 0;
         let random = &mut Stream::named(seed, "hunt/style");
         // Without crashes, partitions must do the work of deposing one leader after another.
         let style = match random.below(100) {
@@ -294,13 +293,12 @@ impl Adversary {
             target: target.into(),
             style,
             cues: has_bursts.then(|| Cues::new(seed, has_partition)),
-            is_aimed: strategy == Strategy::Aimed,
+            is_aimed: version == Version::CURRENT,
             is_fully_aimed: false,
         }
     }
 
-    /// Switches on the parts of [`Strategy::Aimed`] that hunts of scenarios use. Other strategies
-    /// stay as they are.
+    /// Switches on the aimed faults that only hunts of scenarios use. Older versions have none.
     ///
     /// - Clocks can be wrong for the whole run. This includes those of clients, which otherwise
     ///   suffer only faults of messages.
@@ -389,11 +387,12 @@ impl Adversary {
         self
     }
 
-    /// Returns this seed's rate of requests, as a percentage of the usual rate.
-    pub fn load_percent(&self) -> u64 {
+    /// Returns this seed's rate of requests, as a percentage of the usual rate. A light load suits
+    /// only a host that adds bursts of requests.
+    pub fn load_percent(&self, has_bursts: bool) -> u64 {
         match self.style {
             // Bursts supply the requests that matter. Others would only bring every node up to date.
-            Style::MovingPartition => 20,
+            Style::MovingPartition if has_bursts => 20,
             _ => logarithmic(&mut Stream::named(self.seed, "hunt/load"), 20, 500),
         }
     }

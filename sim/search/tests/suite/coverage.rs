@@ -107,7 +107,6 @@ fn a_timer_that_is_out_of_reach_is_named_unless_it_is_ignored() {
     let unreached = [
         sessions(86_400, true, false),
         sessions(u64::MAX / 1_000_000_000, false, false),
-        sessions(30, false, false).strategy(Strategy::Coordinated),
     ];
     for hunt in unreached {
         let summary = hunt.find().unwrap();
@@ -161,12 +160,21 @@ fn a_refused_request_is_tried_at_the_next_node() {
         }
         Ok(())
     };
-    let successes = |strategy| {
-        let hunt = Hunt::<Scripted<()>>::new([only_the_last_serves; 5]).requests(|_, _| ());
-        let summary = hunt.strategy(strategy).events(100_000).find().unwrap();
+    // A request whose outcome is unknown is not tried again.
+    let others_time_out: Script<()> = |(), event, cx| {
+        match event {
+            Event::Request(id) if cx.node() == NodeId(4) => cx.reply(id, Outcome::Ok(0.into())),
+            Event::Request(id) => cx.reply(id, Outcome::Info(Reason::Timeout)),
+            _ => {}
+        }
+        Ok(())
+    };
+    let successes = |script| {
+        let hunt = Hunt::<Scripted<()>>::new([script; 5]).requests(|_, _| ());
+        let summary = hunt.events(100_000).find().unwrap();
         summary.successes / summary.seeds
     };
-    let (without, with) = (successes(Strategy::Coordinated), successes(Strategy::Aimed));
+    let (without, with) = (successes(others_time_out), successes(only_the_last_serves));
     // A quarter of the seeds have five times as many.
     assert!(
         without > 0 && 2 * with > 3 * without,

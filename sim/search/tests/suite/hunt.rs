@@ -17,35 +17,24 @@ pub(crate) fn hunt<S: State>(script: Script<S>) -> Hunt<Scripted<S>> {
         .shrinking_events(size::size(15_000, 3_000_000))
 }
 
-#[test]
-fn each_planted_bug_is_found() {
-    // A small run starts each hunt at a seed that shows its bug. It keeps the independent strategy's
-    // runs from changing, since users have saved its seeds. A change to the hunt must keep these
-    // seeds. A change to an example's behaviour needs new ones.
-    let strategy = size::size(Strategy::Independent, Strategy::Coordinated);
-    let raft_seeds: [u64; raft::MISTAKES.len()] = [9, 36, 23, 14, 3, 20, 45, 1, 79];
-    let register_seeds: [u64; register::MISTAKES.len()] = [11, 3, 27, 78, 739];
-    for (bug, seed) in raft::MISTAKES.into_iter().zip(raft_seeds) {
-        let failure = raft::hunt(Some(bug))
-            .strategy(strategy)
-            .first_seed(size::size(seed, 1))
-            .events(size::size(1, 3_000_000))
-            .shrinking_events(0)
-            .find()
-            .expect_err(&format!("{bug:?}"));
-        assert!(
-            matches!(failure.problem, Problem::Violation(..)),
-            "{failure}"
-        );
-    }
-    for (bug, seed) in register::MISTAKES.into_iter().zip(register_seeds) {
-        let failure = register::hunt(Some(bug))
-            .strategy(strategy)
-            .first_seed(size::size(seed, 1))
-            .events(size::size(1, 3_000_000))
-            .shrinking_events(0)
-            .find()
-            .expect_err(&format!("{bug:?}"));
+/// Returns the report of a hunt that replays only the saved seed `line`, which must fail.
+fn replay_stored<P: Process>(hunt: Hunt<P>, line: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("test.seeds");
+    std::fs::write(&file, line).unwrap();
+    let hunt = hunt.events(0).shrinking_events(0);
+    let result = panics::catch(|| hunt.run_saving_to(&file));
+    result.expect_err(line).message
+}
+
+/// Asserts that the saved seed `line` shows a hunt's bug. A large run also searches for the bug.
+fn assert_found<P: Process>(hunt: impl Fn() -> Hunt<P>, line: &str) {
+    let report = replay_stored(hunt(), line);
+    let headline = report.lines().next().unwrap();
+    assert!(headline.contains(" is violated"), "{report}");
+    if size::size(false, true) {
+        let search = hunt().events(3_000_000).shrinking_events(0);
+        let failure = search.find().expect_err(line);
         assert!(
             matches!(failure.problem, Problem::Violation(..)),
             "{failure}"
@@ -54,16 +43,24 @@ fn each_planted_bug_is_found() {
 }
 
 #[test]
+fn each_planted_bug_is_found() {
+    // Users have saved such seeds, so a change to the hunt must keep them. A change to an example's
+    // behaviour needs new ones.
+    let raft_seeds: [&str; raft::MISTAKES.len()] =
+        ["9", "36", "23", "14", "3", "20", "45", "1", "79"];
+    let register_seeds: [&str; register::MISTAKES.len()] = ["11", "3", "27", "78", "739"];
+    for (bug, seed) in raft::MISTAKES.into_iter().zip(raft_seeds) {
+        assert_found(|| raft::hunt(Some(bug)), seed);
+    }
+    for (bug, seed) in register::MISTAKES.into_iter().zip(register_seeds) {
+        assert_found(|| register::hunt(Some(bug)), seed);
+    }
+}
+
+#[test]
 fn coordinated_faults_find_the_deep_bugs() {
     for (bug, seed) in paxos::BUGS.into_iter().zip([273, 82, 257, 549]) {
-        let hunt = paxos::hunt(Some(bug)).strategy(Strategy::Coordinated);
-        let hunt = hunt.first_seed(size::size(seed, 1));
-        let hunt = hunt.events(size::size(1, 3_000_000)).shrinking_events(0);
-        let failure = hunt.find().expect_err(&format!("{bug:?}"));
-        assert!(
-            matches!(failure.problem, Problem::Violation(..)),
-            "{failure}"
-        );
+        assert_found(|| paxos::hunt(Some(bug)), &format!("{seed} coordinated"));
     }
 }
 
@@ -130,9 +127,8 @@ fn optional_hazards_are_listed_until_they_are_switched_on() {
 
 #[test]
 fn a_report_shows_the_event_that_the_invariant_compared_with() {
-    let hunt = paxos::hunt(Some(paxos::Bug::LeaseForgotten)).first_seed(257);
-    let hunt = hunt.strategy(Strategy::Coordinated).shrinking_events(0);
-    let report = hunt.find().unwrap_err().to_string();
+    let hunt = paxos::hunt(Some(paxos::Bug::LeaseForgotten));
+    let report = replay_stored(hunt, "257 coordinated");
     let marked = Vec::from_iter(report.lines().filter(|it| it.starts_with('*')));
     assert!(
         matches!(marked[..], [line] if line.ends_with(": Ok(14)")),
@@ -488,13 +484,7 @@ fn a_hunt_that_tests_nothing_does_not_pass() {
                 scripts[0] = |(), _, _| Ok(());
             }
         });
-        (
-            varied
-                .strategy(Strategy::Independent)
-                .first_seed(8)
-                .events(100_000),
-            10,
-        )
+        (varied.first_seed(8).events(100_000), 10)
     } else {
         (endless, 1)
     };

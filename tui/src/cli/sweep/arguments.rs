@@ -5,12 +5,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{anyhow, ensure};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, ValueEnum, value_parser};
-use seedbed_explain::search::hunt::{Hazard, Hunt, Strategy};
+use seedbed_explain::search::hunt::{Hazard, Hunt};
 use seedbed_explain::sweep::{Seeds, Shard, Until, option_name};
 use seedbed_model::file::Scenario;
 
 use crate::cli::arguments::{Format, JobsArgs, ScenarioArgs, SettingArgs, VerdictArgs, described};
-use crate::cli::environment::keep;
 use crate::cli::finding::SHRINK_SECONDS;
 use crate::cli::program::ProgramArgs;
 
@@ -122,28 +121,21 @@ pub(in crate::cli) struct HuntArgs {
         requires = "hunt",
         value_delimiter = ','
     )]
-    #[arg(value_parser = one_of(Hazard::OPTIONAL, option_name))]
+    #[arg(value_parser = hazard_parser())]
     pub(super) hazards: Vec<Hazard>,
-    /// How a hunt turns seeds into faults [default: aimed, or that of a resumed file]
-    #[arg(long, requires = "hunt", value_parser = one_of(Strategy::ALL, |it| it.name().to_owned()))]
-    pub(super) strategy: Option<Strategy>,
 }
 
-fn one_of<T: Copy + Send + Sync>(
-    all: &'static [T],
-    name: fn(T) -> String,
-) -> impl TypedValueParser<Value = T> {
-    let names = all.iter().map(|it| keep(name(*it)).as_str());
-    PossibleValuesParser::new(names).map(move |given| {
-        *all.iter()
-            .find(|it| name(**it) == given)
-            .expect("it is possible")
+fn hazard_parser() -> impl TypedValueParser<Value = Hazard> {
+    let hazards = || Hazard::OPTIONAL.iter().copied();
+    PossibleValuesParser::new(hazards().map(option_name)).map(move |name| {
+        let named = hazards().find(|hazard| option_name(*hazard) == name);
+        named.expect("the name is a possible value")
     })
 }
 
 impl HuntArgs {
     pub(in crate::cli) fn hunt(&self, scenario: &Scenario) -> anyhow::Result<Hunt> {
-        let mut hunt = Hunt::new(scenario).strategy(self.strategy.unwrap_or_default());
+        let mut hunt = Hunt::new(scenario);
         for &hazard in &self.hazards {
             hunt = hunt
                 .with(hazard)
@@ -177,6 +169,19 @@ impl Options {
             from: 1,
             to: 1 + count,
         })
+    }
+
+    /// Returns the hunt, if the sweep is one. It continues the one in the file `stored`.
+    pub(super) fn hunt(
+        &self,
+        scenario: &Scenario,
+        stored: Option<&Path>,
+    ) -> anyhow::Result<Option<Hunt>> {
+        if !self.search.hunt {
+            return Ok(None);
+        }
+        let hunt = self.search.faults.hunt(scenario)?;
+        Ok(Some(stored.into_iter().fold(hunt, super::file::continuing)))
     }
 
     pub(super) fn until(&self) -> Until {

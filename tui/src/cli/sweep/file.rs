@@ -12,7 +12,7 @@ use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
-use seedbed_explain::search::hunt::Strategy;
+use seedbed_explain::search::hunt::Hunt;
 use seedbed_explain::sweep::{Counter, FileHeader, FileLine, Gap, Reader, Tally, merge};
 
 /// The maximum length of a line. A sweep's lines are a few hundred bytes long, so a file with
@@ -60,14 +60,17 @@ pub(super) fn last_counts(counter: Option<&mut Counter>) -> Option<String> {
     Some(counter?.finish()?.to_json())
 }
 
-/// Returns the strategy with which a hunt's file was begun, if the file has a seed.
-pub(super) fn strategy_of(path: &Path) -> Option<Strategy> {
-    let mut lines = Lines::open(Some(path).filter(|it| it.is_file())?).ok()?;
-    lines.header().ok()?;
-    FileLine::from_json(&lines.next().ok()??.text)
-        .ok()?
-        .hunt?
-        .known_strategy()
+/// Makes `hunt` give seeds the runs that they have in the file at `path`, if that has a seed.
+pub(super) fn continuing(hunt: Hunt, path: &Path) -> Hunt {
+    let first_line = || {
+        let mut lines = Lines::open(Some(path).filter(|path| path.is_file())?).ok()?;
+        lines.header().ok()?;
+        FileLine::from_json(&lines.next().ok()??.text).ok()?.hunt
+    };
+    match first_line() {
+        Some(line) => hunt.continuing(&line),
+        None => hunt,
+    }
 }
 
 /// A file to which lines are appended.

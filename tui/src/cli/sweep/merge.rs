@@ -66,6 +66,14 @@ pub(in crate::cli) fn merge(env: &Environment, options: &MergeOptions) -> anyhow
     let exit = finish(env, &tally, format, options.verdicts, "")?;
     let summary = tally.summary();
     if let Some(seed) = summary.first_failing.filter(|_| format == Format::Text) {
+        // Only its own file repeats a seed whose faults an older version drew.
+        if tally.hunt_command(env.program()).is_none()
+            && let Some(command) = paths
+                .iter()
+                .find_map(|path| resume_command(env, path, seed))
+        {
+            print_as(format, &format!("explain   {command}\n"))?;
+        }
         let name = search::failure_file(&summary.scenario, Some(seed));
         let folders = paths
             .iter()
@@ -79,6 +87,17 @@ pub(in crate::cli) fn merge(env: &Environment, options: &MergeOptions) -> anyhow
         }
     }
     Ok(exit)
+}
+
+/// Returns the command that resumes the file at `path`, if it is a hunt that includes `seed`.
+fn resume_command(env: &Environment, path: &Path, seed: u64) -> Option<String> {
+    let header = Lines::open(Some(path).filter(|path| path.is_file())?)
+        .ok()?
+        .header()
+        .ok()?;
+    let own = header.own_seeds();
+    let command = header.resume_command(env.program(), &path.display().to_string());
+    command.filter(|_| (own.from..own.to).contains(&seed))
 }
 
 /// Reads and checks all files, writes them to `out` as one file, and tallies their lines.
@@ -202,15 +221,15 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
     let runner = |part: &Shard| -> anyhow::Result<_> {
         let options = part.header.hunt.as_ref().map(|scope| HuntArgs {
             hazards: scope.options(),
-            strategy: file::strategy_of(part.lines.path()),
         });
+        let hunt = options.map(|options| options.hunt(&scenario)).transpose()?;
         Ok(Runner {
             effects: seedbed_explain::sweep::EffectTally::default(),
             scenario: &scenario,
             jobs: workers::count(None),
             repeat: Repeat::Once,
             settings,
-            hunt: options.map(|it| it.hunt(&scenario)).transpose()?,
+            hunt: hunt.map(|hunt| file::continuing(hunt, part.lines.path())),
         })
     };
     let current = runner(&parts[0])?.header(current, first.settings.clone());

@@ -57,9 +57,7 @@ pub(super) fn sweep(env: &Environment, request: &Options) -> anyhow::Result<Exit
         },
         settings: Settings::of(&name, &scenario, &request.settings.set),
         effects: EffectTally::default(),
-        hunt: hunt_options(request)?
-            .map(|it| it.hunt(&scenario))
-            .transpose()?,
+        hunt: request.hunt(&scenario, request.out.as_deref().filter(|_| request.resume))?,
     };
     let mut header = runner.header(header, request.settings.set.clone());
     header.counts = request.search.counts;
@@ -186,22 +184,6 @@ impl std::fmt::Display for OutOfTime {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("the time limit was reached")
     }
-}
-
-/// Returns the options of a hunt. One that is resumed keeps the strategy with which it began.
-fn hunt_options(request: &Options) -> anyhow::Result<Option<HuntArgs>> {
-    let mut options = request.search.faults.clone();
-    if let Some(path) = request.out.as_ref().filter(|_| request.resume)
-        && let Some(own) = file::strategy_of(path)
-        && options.strategy.replace(own).is_some_and(|it| it != own)
-    {
-        bail!(
-            "{}:2: this is a hunt with --strategy {}",
-            path.display(),
-            own.name()
-        );
-    }
-    Ok(request.search.hunt.then_some(options))
 }
 
 /// Identifies the outside program of a scenario, or this program if it has the scenario's own protocol.

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{bail, ensure};
 use seedbed_explain::sweep::{EffectTally, FileHeader, Header, Reader, Repeat, Settings};
 
-use super::file::{self, Entry, Lines};
+use super::file::{Entry, Lines};
 use super::runner::Runner;
 use super::{Options, under_test};
 use crate::cli::command::Command;
@@ -53,20 +53,13 @@ impl Wanted {
         );
         let program = under_test(env, &scenario)?;
         for path in paths {
-            // A hunt that was resumed has kept its strategy.
-            let mut faults = request.search.faults.clone();
-            faults.strategy = faults.strategy.or_else(|| file::strategy_of(path));
             let runner = Runner {
                 scenario: &scenario,
                 jobs: 1,
                 repeat: Repeat::Once,
                 settings: Settings::of(&source.name(), &scenario, &request.settings.set),
                 effects: EffectTally::default(),
-                hunt: request
-                    .search
-                    .hunt
-                    .then(|| faults.hunt(&scenario))
-                    .transpose()?,
+                hunt: request.hunt(&scenario, Some(path))?,
             };
             let mut wanted = runner.header(header.clone(), request.settings.set.clone());
             (wanted.counts, wanted.under_test) = (request.search.counts, program.clone());
