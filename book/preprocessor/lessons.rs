@@ -102,8 +102,8 @@ pub(crate) fn rerun(arguments: &[&str]) -> Result<String, String> {
         Presentation::of(original.text()).subject,
         original.scenario(),
     );
-    let old = Figures::with_subject(&*before, &subject, about, about);
-    let new = Figures::with_subject(&*after, &subject, about, changed.scenario());
+    let old = Figures::with_subject(&before, &subject, about, about);
+    let new = Figures::with_subject(&after, &subject, about, changed.scenario());
     report.set_bounds_aside();
     let run =
         Effects::between(&old, &new).add_to(ChangedRun::new(&before.outcome(), report, &settings));

@@ -75,7 +75,7 @@ fn renamed(original: &str, random: &mut Stream) -> (String, Vec<String>) {
 
 /// Returns every report of a run, and the texts that the lab shows for it.
 fn reports(case: &Case) -> Vec<String> {
-    let (run, report) = (&*case.run, case.run.report());
+    let (run, report) = (&case.run, case.run.report());
     let open = || case.variant.open(Seed(1), Keep::Everything);
     let mut texts = why::causes(&run.outcome(), case.variant.scenario(), &open, "");
     let explanations = case.incidents.iter().take(3).map(|it| (it, case.trace(it)));

@@ -129,7 +129,7 @@ fn read_rules(table: &Table<'_>) -> Option<Rules> {
 }
 
 fn story_of(run: &FinishedRun, unmet: &ExpectationReport) -> Story {
-    let session = run.session.as_ref();
+    let session = &run.session;
     match unmet {
         ExpectationReport::Check(expected, _) => Story::of_check(session, expected.id()),
         ExpectationReport::Bound(bound, _) => Story::of_bound(session, bound),

@@ -50,7 +50,7 @@ pub(super) fn grade(
     let correct = Simulation::new(exercise, scenario.clone(), Variant::WithoutBug);
     let buggy = Simulation::new(exercise, scenario, Variant::Main).with_bug(bug);
     let conclude = |run: &FinishedRun, status, reason| {
-        run.grade(status, reason, Story::of_check(run.session.as_ref(), check))
+        run.grade(status, reason, Story::of_check(&run.session, check))
     };
 
     let mut exposing = None;

@@ -49,7 +49,7 @@ fn assert_recovery(
     let verdicts = session.outcome().verdicts;
     let verdict = verdicts.iter().find(|it| it.check == "recovery").unwrap();
     let seconds = (verdict.ruling() == Some(true))
-        .then(|| measure(&*session, "recovery-time") / 1_000_000_000);
+        .then(|| measure(&session, "recovery-time") / 1_000_000_000);
     let figures = format!("{rate}/s {setting}: recovered after {seconds:?} s");
     println!("{figures}");
     assert_eq!(verdict.ruling(), Some(expected.is_some()), "{figures}");
@@ -84,7 +84,7 @@ fn at_280_requests_a_second_retries_double_the_load_and_nothing_succeeds() {
         later.clone().count() > 10_000 / scale() as usize
             && !later.any(seedbed_checkers::history::Operation::is_ok)
     );
-    assert!((270..=290).contains(&(measure(&*session, "retries") * u64::from(scale()) / 40)));
+    assert!((270..=290).contains(&(measure(&session, "retries") * u64::from(scale()) / 40)));
     let verdicts = session.outcome().verdicts;
     assert_eq!(
         (verdicts[0].check.name, verdicts[0].ruling()),

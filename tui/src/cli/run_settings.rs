@@ -103,7 +103,7 @@ impl Configured {
             let mut unchanged =
                 session::open(&self.name, original.clone(), Seed(seed), Keep::Digest);
             unchanged.run_to_end();
-            let before = Figures::with_subject(&*unchanged, &self.subject, original, original);
+            let before = Figures::with_subject(&unchanged, &self.subject, original, original);
             let after = Figures::with_subject(finished, &self.subject, original, &self.scenario);
             let run = ChangedRun::new(&unchanged.outcome(), report, &self.settings);
             let run = Effects::between(&before, &after).add_to(run);

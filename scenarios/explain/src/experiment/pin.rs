@@ -38,7 +38,7 @@ impl Variant {
                 let original = finished.outcome().open_doubt();
                 return Err(original.unwrap_or_else(|| report.headline()));
             }
-            pinned = pinned.expecting(&*rerun)?;
+            pinned = pinned.expecting(&rerun)?;
             round += 1;
         }
     }

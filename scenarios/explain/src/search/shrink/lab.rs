@@ -185,7 +185,7 @@ impl<'a> Lab<'a> {
         self.count(1);
         self.watch.runs();
         let mut run = (self.open)(scenario.clone(), seed, keep);
-        advance(run.as_mut(), self.watch, self.runs(), &|_| false).ok_or(ShrinkError::Ended)?;
+        advance(&mut run, self.watch, self.runs(), &|_| false).ok_or(ShrinkError::Ended)?;
         Ok(run)
     }
 

@@ -266,7 +266,7 @@ pub fn shrink(
         None
     } else {
         let run = lab.run_unless_ended(&scenario, seed, Keep::Everything)?;
-        incident_kinds(asked, run.as_ref()).first().copied()
+        incident_kinds(asked, &run).first().copied()
     };
     let is_file = files::is_expressible(&scenario);
     let mut goal = Goal {
@@ -303,7 +303,7 @@ pub fn shrink(
     let lost_kind = kind.filter(|kind| {
         goal.requirements.kind.is_none() && {
             let run = lab.run(&smallest, seed, Keep::Everything);
-            !incident_kinds(asked, run.as_ref()).contains(kind)
+            !incident_kinds(asked, &run).contains(kind)
         }
     });
     // Each of these takes many runs, which only a small scenario can afford.

@@ -72,8 +72,8 @@ impl Trial<'_> {
     fn has_incident(&self, scenario: &Scenario, kind: IncidentKind) -> bool {
         self.open(scenario, self.seed, Keep::Everything)
             .is_some_and(|mut run| {
-                self.advance(run.as_mut(), &|_| false).is_some()
-                    && incident_kinds(self.asked, run.as_ref()).contains(&kind)
+                self.advance(&mut run, &|_| false).is_some()
+                    && incident_kinds(self.asked, &run).contains(&kind)
             })
     }
 
@@ -105,7 +105,7 @@ impl Trial<'_> {
 
     pub(super) fn outcome(&self, scenario: &Scenario, seed: Seed) -> Option<Report> {
         let mut run = self.start(scenario, seed)?;
-        self.advance(run.as_mut(), &|_| false)?;
+        self.advance(&mut run, &|_| false)?;
         Some(run.outcome())
     }
 
@@ -119,12 +119,12 @@ impl Trial<'_> {
         let falls = |run: &Session| verdict_of(&run.outcome(), self.asked).is_violated();
         let finding_count = |run: &Session| run.evidence().finding_count();
         loop {
-            let before = finding_count(run.as_ref());
-            self.advance(run.as_mut(), &|run| finding_count(run) != before)?;
+            let before = finding_count(&run);
+            self.advance(&mut run, &|run| finding_count(run) != before)?;
             // A view of a finished run would describe every violation in detail, so use the verdict
             // instead.
             if run.is_over() {
-                return Some(finding_count(run.as_ref()) != 0 && falls(run.as_ref()));
+                return Some(finding_count(&run) != 0 && falls(&run));
             }
             let anomalies = run.view(Window::plain(run.now(), run.now())).anomalies;
             if anomalies
