@@ -10,5 +10,4 @@ pub mod blocking_engine;
 pub mod inspect;
 pub mod kv;
 pub mod replication;
-pub mod settings;
 pub mod short_duration;

@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use seedbed_sim::{Halt, NodeId, Outcome, Reason, RequestId, Span};
 
-use super::config::{Reads, Settings};
+use super::config::Reads;
 use super::members::Chain;
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled, Node};
 use super::note::Note;
+use super::settings::Settings;
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::kv::{Operation, Reply, Request};
 use seedbed_base::replication::calls::{Calls, OpenCall, StoredSize, answered, proposal};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use seedbed_sim::{NodeId, Span};
+use seedbed_sim::NodeId;
 
-use seedbed_base::replication::log::Limit;
+use super::settings::Settings;
 use seedbed_storage::EngineSetup;
 
 /// The read mode, which determines which replicas serve reads and how fresh the results are.
@@ -74,53 +74,6 @@ pub enum Planted {
     TrustNewcomers,
 }
 
-/// The settings of a whole cluster, from which each node's [`Config`] is derived.
-///
-/// ```
-/// # use seedbed_chain::{Reads, Settings};
-/// # use seedbed_storage::EngineKind;
-/// use seedbed_sim::NodeId;
-///
-/// let mut settings = Settings::new(3);
-/// settings.reads = Reads::Anywhere;
-/// let mut configs: Vec<_> = (0..3).map(|_| settings.replica(EngineKind::Log)).collect();
-/// configs.push(settings.master());
-/// configs.push(settings.client());
-/// assert_eq!(settings.master, NodeId(3));
-/// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
-    /// The replicas' nodes in the order of the initial chain, head first.
-    pub replicas: Arc<[NodeId]>,
-    /// The master's node.
-    pub master: NodeId,
-    /// The read mode. Default: reads from the tail.
-    pub reads: Reads,
-    /// The interval at which replicas report to the master, and at which an idle replica sends
-    /// heartbeats to its successor. Default: 50 ms.
-    pub heartbeat: Span,
-    /// The time without a report after which the master removes a replica from the chain. Default:
-    /// 500 ms.
-    pub timeout: Span,
-    /// The duration of a replica's read lease, measured from when the replica sent a report that
-    /// the master answered. The lease must be shorter than `timeout` by more than the possible
-    /// clock drift. Default: 400 ms.
-    pub lease: Span,
-    /// The time that a client waits for a response. Default: 1 s.
-    pub client_timeout: Span,
-    /// The time that a client waits before it requests the current chain from the master and
-    /// resends a call. Default: 100 ms.
-    pub retry_after: Span,
-    /// The maximum size of the batch in one message. Default: 512 entries, 64 KiB.
-    pub batch: Limit,
-    /// The number of applied entries after which a replica makes its engine durable. Default:
-    /// 1,024.
-    pub checkpoint_every: u64,
-    /// A deliberate bug. For tests only.
-    #[doc(hidden)]
-    pub planted: Planted,
-}
-
 impl Settings {
     /// Returns the default settings, with replicas on the first `replicas` nodes of the simulation
     /// and the master on the next node.
@@ -128,18 +81,7 @@ impl Settings {
         Self {
             replicas: (0..replicas).map(NodeId).collect(),
             master: NodeId(replicas),
-            reads: Reads::default(),
-            heartbeat: Span::from_millis(50),
-            timeout: Span::from_millis(500),
-            lease: Span::from_millis(400),
-            client_timeout: Span::from_secs(1),
-            retry_after: Span::from_millis(100),
-            batch: Limit {
-                entries: 512,
-                bytes: 64 << 10,
-            },
-            checkpoint_every: 1024,
-            planted: Planted::Nothing,
+            ..Self::default()
         }
     }
 

@@ -143,7 +143,7 @@ mod tests;
 mod upstream;
 
 pub use client::Client;
-pub use config::{Config, Planted, Reads, ReplicaConfig, Settings};
+pub use config::{Config, Planted, Reads, ReplicaConfig};
 pub use master::Master;
 pub use members::{Chain, DiskId, Member, Role};
 pub use message::{Beat, Message, Report, Timer};
@@ -153,10 +153,4 @@ pub use note::Note;
 pub use replica::{Replica, UNACKNOWLEDGED_MAX};
 pub use seedbed_base::replication::calls::WAITING_WRITES_MAX;
 pub use settings::SETTINGS;
-
-/// An earlier name of [`Role`].
-#[deprecated(note = "use `Role`")]
-pub type Place = Role;
-/// The master's part of the [`Settings`].
-#[deprecated(note = "use `Settings`, and `Settings::master` to configure the node")]
-pub type MasterConfig = Settings;
+pub use settings::Settings;

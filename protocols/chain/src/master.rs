@@ -5,12 +5,13 @@ use std::sync::Arc;
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Halt, LocalInstant, NodeId, Span};
 
-use super::config::{Planted, Settings};
+use super::config::Planted;
 use super::ledger::{Ledger, LedgerEntry};
 use super::members::{Chain, Member};
 use super::message::{Message, Report, Timer};
 use super::node::{Cx, Handled, Node};
 use super::note::Note;
+use super::settings::Settings;
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::replication::log::Epoch;
 use seedbed_base::replication::node_role::NodeRole;

@@ -8,12 +8,12 @@ use seedbed_base::replication::vocabulary::{ENVELOPE_BYTES, joined, kinds};
 use seedbed_chain as chain;
 use seedbed_leaderless as leaderless;
 use seedbed_multi_leader as multi_leader;
-use seedbed_single_leader::extended;
+use seedbed_single_leader as single_leader;
 
 /// The kinds that groups add to those of the upper protocol.
-pub const GROUP_MESSAGES: &[&str] = joined!(extended::MESSAGE_KINDS, &["in-sync"]);
+pub const GROUP_MESSAGES: &[&str] = joined!(single_leader::Message::KINDS, &["in-sync"]);
 /// The same for notes.
-pub const GROUP_NOTES: &[&str] = joined!(extended::NOTE_KINDS, GroupNote::KINDS);
+pub const GROUP_NOTES: &[&str] = joined!(single_leader::Note::KINDS, GroupNote::KINDS);
 /// The further kinds that stores add.
 pub const STORE_MESSAGES: &[&str] = joined!(
     chain::Message::KINDS,

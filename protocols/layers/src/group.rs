@@ -16,9 +16,8 @@ use seedbed_base::kv::Operation;
 use seedbed_base::replication::calls::proposal;
 use seedbed_base::replication::log::Call;
 use seedbed_base::replication::node_role::Handled;
+use seedbed_single_leader as single_leader;
 use seedbed_single_leader::Message as Replication;
-use seedbed_single_leader::extended;
-use seedbed_single_leader::extended::Either;
 use seedbed_storage::VALUE_BYTES_MAX;
 
 /// The most messages that wait for a leader, and the most outputs that wait for a commit. A member
@@ -131,7 +130,7 @@ impl<P: Upper> Member<P> {
         let leadership = self
             .replica
             .single_leader()
-            .and_then(extended::Node::leadership);
+            .and_then(single_leader::Node::leadership);
         self.term
             .take_if(|term| leadership.is_none_or(|it| it.0 != term.epoch));
         let Some((epoch, last)) = leadership else {
@@ -141,9 +140,9 @@ impl<P: Upper> Member<P> {
             .term
             .get_or_insert_with(|| Term::new(epoch, last, self.rules).into());
         for answer in answers {
-            let LowerMessage::SingleLeader(Either::Basic(
+            let LowerMessage::SingleLeader(
                 Replication::WriteOk { call, .. } | Replication::ReadOk { call, .. },
-            )) = answer
+            ) = answer
             else {
                 unreachable!("a leader answers its own group with {answer:?}")
             };
@@ -168,10 +167,7 @@ impl<P: Upper> Member<P> {
             .flatten()
         {
             self.on_input(
-                Input::Message(
-                    OWN_CLIENT,
-                    LowerMessage::SingleLeader(Either::Basic(request)),
-                ),
+                Input::Message(OWN_CLIENT, LowerMessage::SingleLeader(request)),
                 shared,
                 cx,
             )?;

@@ -13,8 +13,8 @@ use super::data::Roster;
 use super::lower::{Input, LowerMessage};
 use super::node::Cx;
 use super::{GroupNote, InSync, Message, Note, Part, Upper};
+use seedbed_single_leader as single_leader;
 use seedbed_single_leader::Message as Replication;
-use seedbed_single_leader::extended::{self, Either};
 use seedbed_storage::frame::OnCorruption;
 use seedbed_storage::frame::{FileKind, FrameLog};
 
@@ -84,7 +84,7 @@ impl Tracker {
     /// Advances the committed position, and proposes any change of the set.
     pub(super) fn update<P: Upper>(
         &mut self,
-        leader: &extended::Node,
+        leader: &single_leader::Node,
         part: &Part,
         retry: Span,
         cx: &mut Cx<'_, P>,
@@ -194,11 +194,11 @@ impl Controller {
     pub(super) fn admits(&mut self, input: &mut Input) -> bool {
         let Input::Message(
             from,
-            LowerMessage::SingleLeader(Either::Basic(Replication::LogEnd {
+            LowerMessage::SingleLeader(Replication::LogEnd {
                 epoch,
                 last,
                 last_epoch,
-            })),
+            }),
         ) = input
         else {
             return true;

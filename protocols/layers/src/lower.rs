@@ -12,7 +12,7 @@ use seedbed_base::kv;
 use seedbed_chain as chain;
 use seedbed_leaderless as leaderless;
 use seedbed_multi_leader as multi_leader;
-use seedbed_single_leader::extended;
+use seedbed_single_leader as single_leader;
 
 /// An event for a nested node.
 pub(super) enum Input {
@@ -148,7 +148,7 @@ macro_rules! families {
 }
 
 families! {
-    SingleLeader: extended::Node,
+    SingleLeader: single_leader::Node,
     Chain: chain::Node,
     Leaderless: leaderless::Node,
     MultiLeader: multi_leader::Node,
@@ -198,7 +198,7 @@ impl Seat {
 }
 
 impl Lower {
-    pub(super) fn single_leader(&self) -> Option<&extended::Node> {
+    pub(super) fn single_leader(&self) -> Option<&single_leader::Node> {
         match self {
             Self::SingleLeader(it) => Some(it),
             _ => None,
@@ -210,8 +210,7 @@ impl LowerNote {
     /// Describes the note in a phrase that follows the name of its node.
     pub fn sentence(&self, name: &dyn Fn(NodeId) -> String) -> String {
         match self {
-            Self::SingleLeader(extended::Either::Basic(it)) => it.sentence(name),
-            Self::SingleLeader(extended::Either::Extra(it)) => it.sentence(name),
+            Self::SingleLeader(it) => it.sentence(name),
             Self::Chain(it) => it.sentence(name),
             Self::Leaderless(it) => it.sentence(name),
             Self::MultiLeader(it) => it.sentence(name),

@@ -13,7 +13,7 @@ use super::routes::Routes;
 use super::{CHANGES_MAX, Config, LowerConfig, Message, Note, PartKind, Timer, Upper};
 use seedbed_base::kv;
 use seedbed_base::replication::node_role::Handled;
-use seedbed_single_leader::extended;
+use seedbed_single_leader as single_leader;
 
 pub(super) type Cx<'a, P> = Context<'a, Layered<P>>;
 
@@ -168,7 +168,8 @@ impl<P: Upper> Process for Layered<P> {
             None => None,
         };
         let (to, refused) = refused.unzip();
-        let message = LowerMessage::SingleLeader(extended::Node::closing_message(lower, refused)?);
+        let message =
+            LowerMessage::SingleLeader(single_leader::Node::closing_message(lower, refused)?);
         let from = config.layout.parts[part].nodes.inner(config.node);
         Some(Message::Lower(
             Envelope {
@@ -186,12 +187,12 @@ impl<P: Upper> Process for Layered<P> {
         Some(
             config.layout.parts[part]
                 .nodes
-                .outer(extended::Node::runs_beside(lower)?),
+                .outer(single_leader::Node::runs_beside(lower)?),
         )
     }
 }
 
-fn single_leader_config<C>(config: &Config<C>) -> Option<(usize, &extended::Config)> {
+fn single_leader_config<C>(config: &Config<C>) -> Option<(usize, &single_leader::Config)> {
     let part = config.layout.part_of(config.node)?;
     match config.layout.parts[part].config(config.node) {
         LowerConfig::SingleLeader(it) => Some((part, it)),

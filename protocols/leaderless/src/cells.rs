@@ -4,11 +4,12 @@ use bytes::{BufMut, Bytes, BytesMut};
 use seedbed_ordered::SortedMap;
 use seedbed_sim::WallTime;
 
-use super::config::{Conflicts, Planted, Settings};
+use super::config::{Conflicts, Planted};
 use super::record::{
     COUNTER, HEADER_BYTES, ITEM, MEMBER, PLAIN, Record, TIMES, TOMBSTONE, VALUE, is_tombstone,
     number,
 };
+use super::settings::Settings;
 use seedbed_base::kv::{CausalContext, Operation};
 use seedbed_crdt::versioning::{ActorId, DottedVersions, UpdateTimes, VersionVector};
 

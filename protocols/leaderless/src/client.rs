@@ -199,7 +199,7 @@ impl Client {
             self.coordinator.begin(task, cx);
             return;
         }
-        let stamps = timestamps::come_from_clients(settings, &self.config.clusters.extensions);
+        let stamps = timestamps::come_from_clients(settings);
         if stamps && !request.operation.is_read() {
             let context = timestamps::encode(self.next_timestamp(cx));
             Arc::make_mut(&mut open.details.request).context = context;
@@ -304,7 +304,7 @@ impl Client {
         let is_safe = !open.details.request.operation.updates_data_type();
         if let Some(after) = settings.retry_after
             && open.at.is_none()
-            && !self.config.clusters.extensions.single_attempt
+            && !self.config.settings.single_attempt
             && (is_safe || settings.retry_updates)
         {
             open.retry = Some(cx.set_timer(after, Timer::Retry(open.call)));
@@ -313,7 +313,7 @@ impl Client {
     }
 
     fn avoid(&mut self, coordinators: &[NodeId]) {
-        if self.config.clusters.extensions.single_attempt {
+        if self.config.settings.single_attempt {
             self.avoided.extend(coordinators.iter().copied());
         }
     }

@@ -25,35 +25,31 @@ use bytes::Bytes;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{NodeId, Span};
 
-use super::config::Settings;
 use super::coordinator::{Caller, Task};
-use super::extensions::Extensions;
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled};
 use super::record::Record;
 use super::replica::Replica;
 use super::ring::Tokens;
 use super::rings::{RingEpoch, Rings};
+use super::settings::Settings;
 use seedbed_base::replication::log::Call;
 
 /// The rings of all clusters. There is either one cluster per site or a single cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clusters {
     by_site: SortedMap<u32, Arc<Rings>>,
-    /// Additional settings, which are passed to every node along with the rings.
-    pub(super) extensions: Extensions,
 }
 
 impl Clusters {
-    pub(super) fn new(settings: &Settings, extensions: &Extensions) -> Self {
+    pub(super) fn new(settings: &Settings) -> Self {
         let tokens = Tokens::new(settings.sites.len(), settings.virtual_nodes);
         let rings = |site: Option<u32>| {
-            let rings = Rings::new(settings, extensions, site, &tokens);
+            let rings = Rings::new(settings, site, &tokens);
             (site.unwrap_or(0), Arc::new(rings))
         };
         Self {
             by_site: settings.cluster_sites().into_iter().map(rings).collect(),
-            extensions: extensions.clone(),
         }
     }
 

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use seedbed_sim::{NodeId, Span};
 
 use super::clusters::Clusters;
-use super::extensions::Extensions;
-use super::rings::Change;
+use super::settings::Settings;
 use seedbed_base::kv::Level;
 use seedbed_storage::EngineSetup;
 
@@ -174,104 +173,45 @@ pub enum Planted {
     DigestTimes,
 }
 
-/// The settings of a whole cluster, from which each node's [`Config`] is built.
+/// A replication factor.
 ///
-/// ```
-/// # use seedbed_base::kv::Level;
-/// # use seedbed_leaderless::Settings;
-/// # use seedbed_storage::EngineKind;
-/// let mut settings = Settings::new(5);
-/// settings.write = Level::All;
-/// settings.read = Level::One;
-/// let nodes = settings.nodes();
-/// let mut configs: Vec<_> = (0..5).map(|_| nodes.replica(EngineKind::Log)).collect();
-/// configs.push(nodes.client(0));
-/// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
-    /// The site of each replica, indexed by node number. Replicas are the first nodes of the world.
-    pub sites: Vec<u32>,
-    /// The number of replicas of each key (n), across all sites. Default: 3.
+/// If any entry specifies a site, sites without an entry hold no copies. Entries with the same time
+/// take effect together. Changing the factor does not move any data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Replication {
+    /// The time at which the factor takes effect, measured from the start of the run. This is zero
+    /// for the initial factor.
+    pub at: Span,
+    /// The site to which the factor applies, or `None` if it is the total across all sites.
+    pub site: Option<u32>,
+    /// The number of replicas that hold each key.
     pub copies: u32,
-    /// The number of tokens that each replica has on the ring. Default: 8.
-    pub virtual_nodes: u32,
-    /// The number of replicas that must respond to a read (r), unless the request overrides it.
-    /// Default: a quorum.
-    pub read: Level,
-    /// The number of replicas that must acknowledge a write (w), unless the request overrides it.
-    /// Default: a quorum.
-    pub write: Level,
-    /// The node that coordinates requests. Default: a replica.
-    pub coordination: Coordination,
-    /// The policy for resolving concurrent writes. Default: siblings.
-    pub conflicts: Conflicts,
-    /// The read repair mode. Default: asynchronous.
-    pub read_repair: ReadRepair,
-    /// The replicas that a read queries. Default: all.
-    pub reads_ask: ReadsAsk,
-    /// Whether only one replica sends the record, while the others send a digest of it. Default:
-    /// `false`.
-    pub digests: bool,
-    /// The policy for querying one extra replica when a read queries only the required number.
-    /// Default: never.
-    pub speculative_retry: Speculation,
-    /// The policy for writes to unreachable replicas. Default: no hints.
-    pub hints: Hints,
-    /// The time that a coordinator waits for a replica before trying a fallback node, if fallbacks
-    /// are allowed. Default: 100 ms.
-    pub fallback_after: Span,
-    /// The interval between a replica's attempts to hand off its hints. Default: 500 ms.
-    pub handoff_every: Span,
-    /// The maximum number of hints sent in each handoff attempt, or `None` for no limit. Default:
-    /// `None`.
-    pub handoff_max: Option<u32>,
-    /// The length of time for which new hints are stored for a replica after it fails, or `None`
-    /// for no limit. Default: `None`. Cassandra uses three hours.
-    pub hint_window: Option<Span>,
-    /// The maximum number of hints that a node keeps, or `None` for no limit. Default: `None`.
-    pub hints_max: Option<u32>,
-    /// The interval at which replicas gossip about which replicas are up, or `None` to disable
-    /// gossip. Default: `None`. Cassandra gossips every second.
-    pub gossip_every: Option<Span>,
-    /// The phi threshold at which a silent replica is considered down, if gossip is enabled.
-    /// Default: 8.
-    pub phi: u32,
-    /// The interval at which a replica compares its hash trees with those of its peers, or `None`
-    /// to disable periodic anti-entropy. Default: 1 s.
-    pub anti_entropy_every: Option<Span>,
-    /// The time for which a tombstone is kept, or `None` to keep it for the whole run. With sloppy
-    /// quorums, a tombstone is also kept until all replicas have it. Default: `None`. Cassandra
-    /// keeps tombstones for ten days.
-    pub tombstone_grace: Option<Span>,
-    /// The time that a coordinator waits for replicas to respond. Default: 500 ms.
-    pub request_timeout: Span,
-    /// The time that a client waits for a response. Default: 1 s.
-    pub client_timeout: Span,
-    /// The time that a client waits before retrying a request with another coordinator, or `None`
-    /// to disable retries. Default: 250 ms.
-    pub retry_after: Option<Span>,
-    /// Whether increments and appends are also retried, in which case they may be applied twice.
-    /// Default: `false`.
-    pub retry_updates: bool,
-    /// The number of siblings above which the coordinator issues a warning on each write to a key.
-    /// Default: 25, as in Riak.
-    pub siblings_warning: u32,
-    /// The maximum number of siblings per key, or `None` for no limit. A write that would exceed
-    /// the limit fails. Default: `None`. Riak uses 100.
-    pub siblings_max: Option<u32>,
-    /// The maximum number of replicas in a causal context, or `None` for no limit. The replicas
-    /// with the oldest writes are pruned. Default: `None`. Riak uses 50.
-    pub context_max: Option<u32>,
-    /// Whether each site is a separate cluster with its own ring, which forwards its writes to the
-    /// other clusters. Default: `false`.
-    pub cluster_per_site: bool,
-    /// The membership changes, in the order in which they occur. Default: none.
-    pub changes: Vec<Change>,
-    /// The scheduled restores from backups. Default: none.
-    pub restores: Vec<Restore>,
-    /// The planted bug, for tests only.
-    #[doc(hidden)]
-    pub planted: Planted,
+}
+
+/// An operator command scheduled for a given time. A replica that is down at that time skips the
+/// command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Maintenance {
+    /// The time at which the command runs, measured from the start of the run.
+    pub at: Span,
+    /// The replica that runs the command, or `None` for every replica.
+    pub node: Option<NodeId>,
+}
+
+/// The clock that gives a write its timestamp.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Timestamps {
+    /// The clock of the node that coordinates the write.
+    #[default]
+    Coordinator,
+    /// The client's clock. A retry keeps the original timestamp.
+    Client,
+}
+
+impl Timestamps {
+    /// All variants, with their names in scenario files.
+    pub const CATALOG: &'static [(&'static str, Self)] =
+        &[("coordinator", Self::Coordinator), ("client", Self::Client)];
 }
 
 impl Settings {
@@ -280,37 +220,7 @@ impl Settings {
     pub fn new(replicas: u32) -> Self {
         Self {
             sites: vec![0; replicas as usize],
-            copies: 3,
-            virtual_nodes: 8,
-            read: Level::Quorum,
-            write: Level::Quorum,
-            coordination: Coordination::default(),
-            conflicts: Conflicts::default(),
-            read_repair: ReadRepair::default(),
-            reads_ask: ReadsAsk::default(),
-            digests: false,
-            speculative_retry: Speculation::default(),
-            hints: Hints::default(),
-            fallback_after: Span::from_millis(100),
-            handoff_every: Span::from_millis(500),
-            handoff_max: None,
-            hint_window: None,
-            hints_max: None,
-            gossip_every: None,
-            phi: 8,
-            anti_entropy_every: Some(Span::from_secs(1)),
-            tombstone_grace: None,
-            request_timeout: Span::from_millis(500),
-            client_timeout: Span::from_secs(1),
-            retry_after: Some(Span::from_millis(250)),
-            retry_updates: false,
-            siblings_warning: 25,
-            siblings_max: None,
-            context_max: None,
-            cluster_per_site: false,
-            changes: Vec::new(),
-            restores: Vec::new(),
-            planted: Planted::Nothing,
+            ..Self::default()
         }
     }
 
@@ -344,31 +254,20 @@ impl Settings {
     }
 
     /// Returns the rings that assign keys to replicas.
-    pub fn clusters(&self) -> Clusters {
-        self.clusters_with(&Extensions::default())
-    }
-
-    /// Returns the rings that assign keys to replicas, taking `extensions` into account.
     ///
     /// # Panics
     /// Panics if any key would be left without a replica. See [`copy_counts`](Self::copy_counts).
-    pub fn clusters_with(&self, extensions: &Extensions) -> Clusters {
-        Clusters::new(self, extensions)
+    pub fn clusters(&self) -> Clusters {
+        Clusters::new(self)
     }
 
     /// Returns a factory for the configurations of the cluster's nodes.
-    pub fn nodes(self) -> Nodes {
-        self.nodes_with(&Extensions::default())
-    }
-
-    /// Returns a factory for the configurations of the cluster's nodes, taking `extensions` into
-    /// account.
     ///
     /// # Panics
-    /// Panics if any key would be left without a replica. See [`copy_counts`](Self::copy_counts).
-    pub fn nodes_with(self, extensions: &Extensions) -> Nodes {
+    /// Panics in the same case as [`clusters`](Self::clusters).
+    pub fn nodes(self) -> Nodes {
         Nodes {
-            clusters: Arc::new(self.clusters_with(extensions)),
+            clusters: Arc::new(self.clusters()),
             settings: Arc::new(self),
         }
     }

@@ -21,13 +21,14 @@ use seedbed_sim::{LocalInstant, NodeId, Reason, Span, TimerHandle};
 
 use super::Cx;
 use super::clusters::Clusters;
-use super::config::{Conflicts, Hints, Planted, ReadRepair, Settings};
+use super::config::{Conflicts, Hints, Planted, ReadRepair};
 use super::message::{Coordinate, Message, Timer};
 use super::note::Note;
 use super::outcome::{Outcome, ReplicaAnswer};
 use super::record::Record;
 use super::ring::{Ring, Segment};
 use super::rings::{RingEpoch, Rings, replicas_on};
+use super::settings::Settings;
 use seedbed_base::kv::{CausalContext, Content, Level};
 use seedbed_base::replication::log::Call;
 
@@ -159,7 +160,6 @@ impl Request {
 #[derive(Clone, Debug)]
 pub(super) struct Coordinator {
     pub(super) settings: Arc<Settings>,
-    pub(super) clusters: Arc<Clusters>,
     pub(super) rings: Arc<Rings>,
     /// The latest ring epoch known to this node.
     pub(super) epoch: RingEpoch,
@@ -192,13 +192,12 @@ pub(super) struct Finished {
 impl Coordinator {
     pub(super) fn new(
         settings: &Arc<Settings>,
-        (clusters, epoch): (&Arc<Clusters>, RingEpoch),
+        (clusters, epoch): (&Clusters, RingEpoch),
         site: u32,
         cx: &mut Cx<'_>,
     ) -> Self {
         Self {
             settings: Arc::clone(settings),
-            clusters: Arc::clone(clusters),
             rings: Arc::clone(clusters.of_site(site)),
             epoch,
             id: cx.node(),
@@ -238,7 +237,7 @@ impl Coordinator {
 
     /// Returns how long the coordinator waits for the replicas.
     pub(super) fn timeout(&self, is_read: bool) -> Span {
-        let of_reads = self.clusters.extensions.read_timeout.filter(|_| is_read);
+        let of_reads = self.settings.read_timeout.filter(|_| is_read);
         of_reads.unwrap_or(self.settings.request_timeout)
     }
 

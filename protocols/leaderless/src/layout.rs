@@ -6,9 +6,9 @@ use std::ops::RangeInclusive;
 use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{NodeId, Span};
 
-use super::config::Settings;
-use super::extensions::{Extensions, Replication};
+use super::config::Replication;
 use super::rings::{Change, members};
+use super::settings::Settings;
 
 /// The number of copies that each key should have.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,7 +97,7 @@ pub(super) struct Layouts {
 impl Layouts {
     /// Computes the layouts of the cluster in `site`, or of the cluster that spans all sites if
     /// `site` is `None`.
-    pub(super) fn new(settings: &Settings, extensions: &Extensions, site: Option<u32>) -> Self {
+    pub(super) fn new(settings: &Settings, site: Option<u32>) -> Self {
         let is_here = |node: NodeId| site.is_none_or(|site| settings.site_of(node) == site);
         let mut changes = settings.changes.clone();
         changes.retain(|it| is_here(it.node));
@@ -110,11 +110,11 @@ impl Layouts {
             copies: Copies::Total(settings.copies),
         };
         let apply_factors = |copies: &mut Copies, at| {
-            let factors = extensions.replication.iter().filter(|it| it.at == at);
+            let factors = settings.replication.iter().filter(|it| it.at == at);
             factors.for_each(|factor| copies.apply(factor));
         };
         apply_factors(&mut layout.copies, Span::ZERO);
-        let transitions = transitions(changes, &extensions.replication);
+        let transitions = transitions(changes, &settings.replication);
         let mut layouts = vec![layout.clone()];
         for transition in &transitions {
             match *transition {
@@ -149,9 +149,9 @@ fn transitions(changes: Vec<Change>, factors: &[Replication]) -> Vec<Transition>
 impl Settings {
     /// Returns the minimum and maximum number of replicas per key (n), across all times and all
     /// clusters. A cluster cannot run if the minimum is 0.
-    pub fn copy_counts(&self, extensions: &Extensions) -> RangeInclusive<u32> {
+    pub fn copy_counts(&self) -> RangeInclusive<u32> {
         let clusters = self.cluster_sites().into_iter();
-        let layouts = clusters.flat_map(|site| Layouts::new(self, extensions, site).layouts);
+        let layouts = clusters.flat_map(|site| Layouts::new(self, site).layouts);
         let counts: Vec<u32> = layouts
             .map(|it| it.copy_count(&self.sites) as u32)
             .collect();

@@ -2,7 +2,8 @@
 
 use seedbed_sim::NodeId;
 
-use super::config::{Planted, Settings};
+use super::config::Planted;
+use super::settings::Settings;
 use seedbed_base::kv::Level;
 
 impl Settings {
@@ -31,8 +32,8 @@ impl Settings {
         };
         let is_here = || replicas.iter().any(|it| self.site_of(*it) == site);
         match level {
-            Level::LOCAL_ONE if is_here() => met(Some(site)) > 0,
-            Level::Any | Level::One | Level::LOCAL_ONE => are_met(1),
+            Level::LocalOne if is_here() => met(Some(site)) > 0,
+            Level::Any | Level::One | Level::LocalOne => are_met(1),
             Level::Two => are_met(2),
             Level::Three => are_met(3),
             Level::Count(count) => are_met(count as usize),
@@ -91,7 +92,7 @@ mod tests {
             "local-one (Some(1), (1, 0))",
         ];
         assert_eq!(told, expected);
-        assert!(is_met(Level::One, 0, 1) && !is_met(Level::LOCAL_ONE, 0, 2));
+        assert!(is_met(Level::One, 0, 1) && !is_met(Level::LocalOne, 0, 2));
         assert!(!is_met(Level::replicas(4), 3, 0) && is_met(Level::replicas(4), 3, 1));
         assert!(is_met(Level::replicas(9), 3, 2), "there are no more");
     }

@@ -90,7 +90,6 @@ mod client;
 mod clusters;
 mod config;
 mod coordinator;
-mod extensions;
 mod gossip;
 mod hash_tree;
 mod hints;
@@ -122,9 +121,9 @@ pub use client::Client;
 pub use clusters::Clusters;
 pub use config::{
     ClientConfig, Config, Conflicts, Coordination, Hints, Nodes, Planted, ReadRepair, ReadsAsk,
-    ReplicaConfig, Restore, Settings, Speculation,
+    ReplicaConfig, Restore, Speculation,
 };
-pub use extensions::{Extensions, Maintenance, Replication, Timestamps};
+pub use config::{Maintenance, Replication, Timestamps};
 pub use message::{Message, Timer};
 use node::Cx;
 pub use node::Node;
@@ -134,4 +133,5 @@ pub use progress::{Overlap, QuorumSizes, ReplicaProgress, RequestProgress, ring_
 pub use record::Record;
 pub use replica::Replica;
 pub use rings::Change;
-pub use settings::{EXTENSIONS, SETTINGS};
+pub use settings::SETTINGS;
+pub use settings::Settings;

@@ -27,9 +27,8 @@ impl Replica {
     /// Returns this replica's maintenance commands with their timer numbers. These numbers come
     /// after the numbers used for ring changes.
     fn commands(&self) -> impl Iterator<Item = (u32, (Span, Command))> + '_ {
-        let extensions = &self.config.clusters.extensions;
         let settings = &self.config.settings;
-        let repairs = extensions.repairs.iter().filter(|_| settings.can_repair());
+        let repairs = settings.repairs.iter().filter(|_| settings.can_repair());
         let repairs = repairs.flat_map(|it| {
             let second = it.at + settings.request_timeout;
             [
@@ -37,7 +36,7 @@ impl Replica {
                 (it.node, second, Command::SecondRepairPass),
             ]
         });
-        let cleanups = extensions.cleanups.iter();
+        let cleanups = settings.cleanups.iter();
         let all = repairs.chain(cleanups.map(|it| (it.node, it.at, Command::Cleanup)));
         let own = all.filter(|(node, ..)| node.is_none_or(|node| node == self.id));
         (self.rings.transitions.len() as u32..).zip(own.map(|(_, at, command)| (at, command)))

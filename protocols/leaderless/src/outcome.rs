@@ -65,7 +65,7 @@ impl Outcome {
             Level::Any | Level::One => "one replica".to_owned(),
             Level::Two => "two replicas".to_owned(),
             Level::Three => "three replicas".to_owned(),
-            Level::LOCAL_ONE => "one local replica".to_owned(),
+            Level::LocalOne => "one local replica".to_owned(),
             Level::Count(count) => format!("{count} replicas"),
             level => level.to_string(),
         };

@@ -59,7 +59,7 @@ impl Coordinator {
     /// others. Replicas that appear to be down come last.
     fn nearest_first(&self, index: usize) -> Vec<NodeId> {
         let mut replicas = self.replicas(index).into_owned();
-        if self.clusters.extensions.spread_reads {
+        if self.settings.spread_reads {
             let number = self.requests[index].number;
             replicas.order_by_key(|it| xxh3_64_with_seed(&it.0.to_le_bytes(), number));
         }

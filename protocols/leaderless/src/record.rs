@@ -19,7 +19,8 @@ use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{Span, WallTime};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::config::{Planted, Settings};
+use super::config::Planted;
+use super::settings::Settings;
 use seedbed_base::kv::{CausalContext, Content};
 use seedbed_crdt::versioning::{EncodedVersions, PruneLimits, UpdateTimes, VersionVector};
 

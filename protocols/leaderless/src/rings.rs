@@ -21,10 +21,9 @@ use std::borrow::Cow;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{NodeId, Span};
 
-use super::config::Settings;
-use super::extensions::Extensions;
 use super::layout::{Layout, Layouts, Transition};
 use super::ring::{KeyHash, Ring, Segment, Tokens};
+use super::settings::Settings;
 
 /// A membership change, in which one replica joins or leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -120,19 +119,14 @@ impl Rings {
     ///
     /// # Panics
     /// Panics if any layout leaves keys without a replica.
-    pub(super) fn new(
-        settings: &Settings,
-        extensions: &Extensions,
-        site: Option<u32>,
-        tokens: &Tokens,
-    ) -> Self {
+    pub(super) fn new(settings: &Settings, site: Option<u32>, tokens: &Tokens) -> Self {
         let sites = &settings.sites;
         let nodes = (0..sites.len() as u32).map(NodeId);
         let nodes = nodes.filter(|it| site.is_none_or(|site| settings.site_of(*it) == site));
         let Layouts {
             layouts,
             transitions,
-        } = Layouts::new(settings, extensions, site);
+        } = Layouts::new(settings, site);
         let ring = |layout| Ring::of_layout(tokens.clone(), sites, layout);
         let leader = |(transition, layout): (&Transition, &Layout)| match transition {
             Transition::Membership(change) if change.joins => change.node,

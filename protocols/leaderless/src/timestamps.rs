@@ -6,16 +6,16 @@
 
 use seedbed_sim::WallTime;
 
-use super::config::{Conflicts, Settings};
-use super::extensions::{Extensions, Timestamps};
+use super::config::{Conflicts, Timestamps};
+use super::settings::Settings;
 use seedbed_base::kv::CausalContext;
 use seedbed_crdt::versioning::{ActorId, VersionVector};
 
 const CLIENT_CLOCK: ActorId = ActorId(u32::MAX);
 
 /// Returns whether clients assign the timestamps for writes that a replica coordinates.
-pub(super) fn come_from_clients(settings: &Settings, extensions: &Extensions) -> bool {
-    extensions.timestamps == Timestamps::Client && settings.conflicts == Conflicts::LastWriteWins
+pub(super) fn come_from_clients(settings: &Settings) -> bool {
+    settings.timestamps == Timestamps::Client && settings.conflicts == Conflicts::LastWriteWins
 }
 
 /// Returns a context that carries `timestamp`.

@@ -17,12 +17,13 @@ use std::sync::Arc;
 use bytes::Bytes;
 use seedbed_sim::{NodeId, Span, TimerHandle, WallTime};
 
-use super::config::{Hints, Planted, Settings};
+use super::config::{Hints, Planted};
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled};
 use super::note::Note;
 use super::record::Record;
 use super::replica::Replica;
+use super::settings::Settings;
 
 /// A tombstone whose grace period has ended, but which other replicas may still lack.
 #[derive(Clone, Debug)]

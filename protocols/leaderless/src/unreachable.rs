@@ -27,7 +27,7 @@ pub(super) fn closing_message(config: &Config, refused: Option<&Message>) -> Opt
         Some(Message::Coordinate(request)) => request.call,
         _ => Call::default(),
     };
-    let closes = replica.clusters.extensions.crash_closes_connections;
+    let closes = replica.settings.crash_closes_connections;
     closes.then_some(Message::Failed {
         call,
         reason: CLOSED,
@@ -36,22 +36,16 @@ pub(super) fn closing_message(config: &Config, refused: Option<&Message>) -> Opt
 
 impl Coordinator {
     pub(super) fn degrades(&self, is_read: bool) -> bool {
-        let extensions = &self.clusters.extensions;
         if is_read {
-            extensions.degraded_reads
+            self.settings.degraded_reads
         } else {
-            extensions.degraded_writes
+            self.settings.degraded_writes
         }
     }
 
     /// Records that a request was sent to a replica, which is down if it has been silent for too long.
     pub(super) fn expect_answer(&mut self, node: NodeId, cx: &mut Cx<'_>) {
-        if let Some(limit) = self
-            .clusters
-            .extensions
-            .down_after
-            .filter(|_| node != self.id)
-        {
+        if let Some(limit) = self.settings.down_after.filter(|_| node != self.id) {
             let since = *self.unanswered_since.entry(node).or_insert(cx.clock());
             if cx.clock().since(since) >= limit && self.down.insert(node) {
                 cx.note(Note::Suspects(node));
@@ -61,7 +55,7 @@ impl Coordinator {
 
     /// Records a message from a replica, or from the machine of a dead one.
     pub(super) fn hear(&mut self, from: NodeId, message: &Message, cx: &mut Cx<'_>) {
-        if self.clusters.extensions.down_after.is_none() {
+        if self.settings.down_after.is_none() {
             return;
         }
         self.unanswered_since.remove(&from);

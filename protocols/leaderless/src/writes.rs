@@ -50,8 +50,8 @@ impl Replica {
             return Ok(None);
         };
         let settings = &self.config.settings;
-        let stamped = timestamps::come_from_clients(settings, &self.config.clusters.extensions)
-            .then(|| timestamps::decode(&request.context));
+        let stamped =
+            timestamps::come_from_clients(settings).then(|| timestamps::decode(&request.context));
         record.apply(&Update {
             operation: &request.operation,
             context: &request.context,

@@ -3,7 +3,8 @@
 use seedbed_sim::{Span, WallTime};
 
 use super::change::Stamp;
-use super::config::{Clock, Settings};
+use super::config::Clock;
+use super::settings::Settings;
 use seedbed_crdt::versioning::{
     ActorId, HybridClock, HybridTimestamp, LamportClock, LamportTimestamp,
 };

@@ -5,10 +5,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use seedbed_sim::{NodeId, Span};
 
-use super::handler::Handler;
-use super::texts::Texts;
-use super::topology::{Rewiring, Shape, Topology};
-use seedbed_crdt::crdt::DataType;
+use super::settings::Settings;
+use super::topology::Topology;
 use seedbed_storage::EngineSetup;
 
 /// Declares the names that scenario files use for the variants of a setting.
@@ -215,101 +213,19 @@ pub enum Planted {
     HideConflicts,
 }
 
-/// The settings of a cluster.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Settings {
-    /// The site of each replica. Replicas have the lowest node IDs.
-    pub sites: Vec<u32>,
-    /// The leader that each replica follows, or `None` if the replica is itself a leader.
-    pub follows: Vec<Option<NodeId>>,
-    /// The shape of the connections between leaders.
-    pub topology: Shape,
-    /// The pairs of connected leaders when the topology is [`Shape::Links`].
-    pub links: Vec<(NodeId, NodeId)>,
-    /// Links that are added or removed later.
-    pub rewire: Vec<Rewiring>,
-    /// Whether a change waits for all changes that its leader had already applied. Default: true.
-    pub causal_order: bool,
-    /// The maximum number of changes that can wait for their dependencies. Further changes are
-    /// dropped and resent later. Default: 1,000.
-    pub buffer_max: u32,
-    /// The rule for resolving concurrent writes. Default: the last write wins.
-    pub conflicts: Conflicts,
-    /// The source of timestamps. Default: wall clocks.
-    pub clock: Clock,
-    /// The maximum amount by which a hybrid timestamp may be ahead of a replica's wall clock.
-    /// Changes that are further ahead must wait. Default: 500 ms, as in CockroachDB.
-    pub clock_ahead_max: Span,
-    /// The rule for [`Conflicts::Handler`].
-    pub handler: Handler,
-    /// The point at which the handler is called.
-    pub handler_runs: HandlerRuns,
-    /// The method that [`Conflicts::Edits`] uses to merge edits. Default: Fugue order.
-    pub texts: Texts,
-    /// The data type of counters. Default: up-down counters.
-    pub counters: DataType,
-    /// The data type of sets. Default: add-wins sets, which keep an element that is concurrently
-    /// added and removed.
-    pub sets: DataType,
-    /// The leader that accepts a client's writes. Default: the nearest leader.
-    pub writes_at: WritesAt,
-    /// The replica that serves a client's reads. Default: the nearest leader.
-    pub reads_at: ReadsAt,
-    /// The home leader assignments used by [`WritesAt::Home`]. The last matching entry applies.
-    /// Keys without a match are spread over all leaders.
-    pub homes: Vec<Home>,
-    /// The point at which conflicts are detected. Default: after the response.
-    pub detection: Detection,
-    /// The scheme for numbering auto-increment keys. Default: each leader has its own numbers.
-    pub auto_increment: AutoIncrement,
-    /// The interval at which replicas report their applied changes to their neighbours. Default:
-    /// 100 ms.
-    pub report_every: Span,
-    /// The number of changes that a replica keeps for its neighbours. A neighbour that is further
-    /// behind receives a copy of all records. Default: 10,000.
-    pub log_max: u32,
-    /// How long a leader waits for the other leaders when using [`Detection::Synchronous`].
-    /// Default: 500 ms.
-    pub request_timeout: Span,
-    /// The time that a client waits before trying another leader. Default: 250 ms.
-    pub retry_after: Option<Span>,
-    /// The total time that a client waits for a response. Default: 1 s.
-    pub client_timeout: Span,
-    /// The planted bug, if any.
-    pub planted: Planted,
-}
-
 impl Settings {
     /// Returns the default settings for `leaders` leaders, each in its own site.
     pub fn new(leaders: u32) -> Self {
         Self {
             sites: (0..leaders).collect(),
             follows: vec![None; leaders as usize],
-            topology: Shape::default(),
-            links: Vec::new(),
-            rewire: Vec::new(),
-            causal_order: true,
-            buffer_max: 1_000,
-            conflicts: Conflicts::default(),
-            clock: Clock::default(),
-            clock_ahead_max: Span::from_millis(500),
-            handler: Handler::default(),
-            handler_runs: HandlerRuns::default(),
-            texts: Texts::default(),
-            counters: DataType::UpDownCounter,
-            sets: DataType::AddWinsSet,
-            writes_at: WritesAt::default(),
-            reads_at: ReadsAt::default(),
-            homes: Vec::new(),
-            detection: Detection::default(),
-            auto_increment: AutoIncrement::default(),
-            report_every: Span::from_millis(100),
-            log_max: 10_000,
-            request_timeout: Span::from_millis(500),
-            retry_after: Some(Span::from_millis(250)),
-            client_timeout: Span::from_secs(1),
-            planted: Planted::Nothing,
+            ..Self::default()
         }
+    }
+
+    /// Returns whether the leaders continue without one that has been silent for too long.
+    pub fn evicts(&self) -> bool {
+        self.evict_after.is_some() && self.detection == Detection::Synchronous
     }
 
     /// Returns the replicas that accept writes.
@@ -327,23 +243,6 @@ impl Settings {
     }
 }
 
-/// Cluster settings in addition to those in [`Settings`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Extensions {
-    /// See [`Nodes::evicting_after`]. Default: eviction is disabled.
-    pub evict_after: Option<Span>,
-    /// See [`Nodes::with_revision_trees`].
-    pub revision_trees: bool,
-}
-
-impl Extensions {
-    /// Returns whether the leaders of a cluster with these settings use eviction.
-    pub fn evicts(&self, settings: &Settings) -> bool {
-        self.evict_after.is_some() && settings.detection == Detection::Synchronous
-    }
-}
-
 /// A builder for the configurations of a cluster's nodes, which share the cluster's settings.
 #[derive(Clone, Debug)]
 pub struct Nodes {
@@ -352,23 +251,6 @@ pub struct Nodes {
 }
 
 impl Nodes {
-    /// Enables eviction for [`Detection::Synchronous`]. If a leader has been unresponsive for
-    /// `timeout`, the other leaders stop waiting for it, provided that they still form a majority.
-    /// The evicted leader rejoins once it has caught up.
-    #[must_use]
-    pub fn evicting_after(mut self, timeout: Span) -> Self {
-        Arc::make_mut(&mut self.topology).evict_after = Some(timeout);
-        self
-    }
-
-    /// Keeps concurrent values as branches of a revision tree, and shows only the longest branch that
-    /// does not end in a deletion. It is meant for [`Conflicts::Siblings`].
-    #[must_use]
-    pub fn with_revision_trees(mut self) -> Self {
-        Arc::make_mut(&mut self.topology).has_revision_trees = true;
-        self
-    }
-
     /// Returns the configuration of a replica that uses the given engine, optionally with engine
     /// settings.
     pub fn replica(&self, storage: impl Into<EngineSetup>) -> Config {

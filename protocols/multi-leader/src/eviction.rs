@@ -84,7 +84,7 @@ impl Eviction {
         let (settings, id) = (&config.settings, cx.node());
         let claims =
             settings.detection == Detection::Synchronous && settings.follows[id.index()].is_none();
-        let Some(timeout) = config.topology.evict_after.filter(|_| claims) else {
+        let Some(timeout) = config.settings.evict_after.filter(|_| claims) else {
             return Ok(None);
         };
         // A restart without a crash preserves unsynced writes, so they must be synced now.

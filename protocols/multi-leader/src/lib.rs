@@ -44,7 +44,7 @@
 //!   leader, both can have writes in progress.
 //! - [`Detection::Synchronous`] (`claims.rs`): a leader consults all other leaders before it
 //!   accepts a write. Each write then needs every leader and a round trip, which is what
-//!   multi-leader replication was meant to avoid. With [`Nodes::evicting_after`], a majority
+//!   multi-leader replication was meant to avoid. With [`Settings::evict_after`], a majority
 //!   continues without unresponsive leaders (`eviction.rs`).
 //!
 //! # Invariants
@@ -109,8 +109,8 @@ mod views;
 pub use change::{Change, Stamp, Update};
 pub use client::Client;
 pub use config::{
-    AutoIncrement, ClientConfig, Clock, Config, Conflicts, Detection, Extensions, HandlerRuns,
-    Home, Nodes, Planted, ReadsAt, ReplicaConfig, Settings, WritesAt,
+    AutoIncrement, ClientConfig, Clock, Config, Conflicts, Detection, HandlerRuns, Home, Nodes,
+    Planted, ReadsAt, ReplicaConfig, WritesAt,
 };
 pub use data::Data;
 pub use message::{Asked, Message, Sent, Timer};
@@ -118,5 +118,6 @@ pub use node::Node;
 pub use note::Note;
 pub use record::{Conflict, Record, Version};
 pub use replica::Replica;
-pub use settings::{EXTENSIONS, SETTINGS};
+pub use settings::SETTINGS;
+pub use settings::Settings;
 pub use texts::Texts;

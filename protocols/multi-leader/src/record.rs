@@ -15,11 +15,12 @@ use seedbed_ordered::SortSlice;
 use seedbed_sim::NodeId;
 
 use super::change::{Change, Stamp, Update, push_dot, push_stamp, read_stamp};
-use super::config::{Conflicts, HandlerRuns, Planted, Settings};
+use super::config::{Conflicts, HandlerRuns, Planted};
 use super::data::Data;
 use super::handler::Surroundings;
 use super::parts::{PartReader, push_number, push_part, push_vector};
 use super::revisions;
+use super::settings::Settings;
 use super::texts::{Text, Texts};
 use super::transform::Shared;
 use seedbed_base::kv::Content;

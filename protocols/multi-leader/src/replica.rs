@@ -261,7 +261,7 @@ impl Replica {
         }
         // Only updates that are merged need to read the existing record.
         let is_merged = written_value(&asked.operation).is_none()
-            || self.config.topology.has_revision_trees
+            || self.config.settings.revision_trees
             || self.config.settings.conflicts == Conflicts::Edits;
         let record = if is_merged {
             self.store.get(cx.disk(), &key)?
@@ -304,7 +304,7 @@ impl Replica {
             return Ok(Update::Edits(own.write(self.actor, &text)));
         }
         let is_delete = matches!(operation, Operation::Delete { .. });
-        let has_trees = self.config.topology.has_revision_trees;
+        let has_trees = self.config.settings.revision_trees;
         if let Some(value) = written_value(operation).filter(|_| !has_trees) {
             return Ok(Update::Put(value.clone()));
         }

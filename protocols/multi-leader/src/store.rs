@@ -14,11 +14,11 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 pub(super) use self::patch::Patch;
 use super::change::{Change, Stamp};
-use super::config::Settings;
 use super::handler::Surroundings;
 use super::message::{Message, Sent};
 use super::record::{Conflict, Record};
 use super::requests::{self, Requests};
+use super::settings::Settings;
 use super::transform::Shared;
 use seedbed_base::inspect::{StartStatus, StorageStatus};
 use seedbed_base::replication::journal::{self, Journals};

@@ -19,7 +19,7 @@ use petgraph::graph::{DiGraph, NodeIndex};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{NodeId, Span};
 
-use super::config::Settings;
+use super::settings::Settings;
 
 /// The pattern of links between leaders.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -66,11 +66,6 @@ pub struct Topology {
     /// The successive graphs, each with the time at which it takes effect. The first applies from
     /// the start.
     stages: Vec<(Span, Links)>,
-    /// How long a leader may be unresponsive before the others continue without it, or `None` if
-    /// leaders are never evicted.
-    pub(super) evict_after: Option<Span>,
-    /// Whether values are stored in [revision trees](super::revisions).
-    pub(super) has_revision_trees: bool,
 }
 
 type Links = DiGraph<(), ()>;
@@ -146,11 +141,7 @@ impl Topology {
             set_link(&mut links, change.between, change.is_added);
             stages.push((change.at, links));
         }
-        Self {
-            stages,
-            evict_after: None,
-            has_revision_trees: false,
-        }
+        Self { stages }
     }
 
     /// Returns the links in effect at `time`.
@@ -201,6 +192,6 @@ impl PartialEq for Topology {
             (*since, edges)
         };
         let (own, others) = (self.stages.iter(), other.stages.iter());
-        self.evict_after == other.evict_after && own.map(edges).eq(others.map(edges))
+        own.map(edges).eq(others.map(edges))
     }
 }

@@ -33,12 +33,13 @@ use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::NodeId;
 
 use super::change::Update;
-use super::config::{Conflicts, Planted, Settings};
+use super::config::{Conflicts, Planted};
 use super::message::{Asked, Message};
 use super::neighbours::now;
 use super::node::{Cx, Handled};
 use super::parts::{PartReader, push_number, push_part, push_vector};
 use super::replica::Replica;
+use super::settings::Settings;
 use super::store::{Patch, Receipt};
 use super::texts::{Text, Texts, intended};
 use seedbed_crdt::ot::{

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Halt, LocalInstant, NodeId, Outcome, Reason, RequestId, Span};
 
-use super::config::{Index, Routing, Settings};
+use super::config::{Index, Routing};
 use super::data_node::follow_redirect;
 use super::index::{entries, terms};
 use super::map::{Map, Range};
@@ -15,6 +15,7 @@ use super::message::{Answer, Message, Request, Task, Timer};
 use super::node::{Cx, Handled, Node};
 use super::note::Note;
 use super::query::Query;
+use super::settings::Settings;
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::kv::{self, Content, Operation};
 use seedbed_base::replication::calls::{Calls, OpenCall, StoredSize, answered};

@@ -7,6 +7,7 @@ use seedbed_sim::{NodeId, Span};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::map::{Map, Range};
+use super::settings::Settings;
 use seedbed_storage::EngineSetup;
 
 /// The number of distinct hashes.
@@ -14,55 +15,6 @@ const HASHES: u32 = 1 << 16;
 
 /// The length of the hash at the start of a position, as in `#3fa2:`.
 const HASH_BYTES: usize = 6;
-
-/// The settings that all nodes share. [`SETTINGS`](super::SETTINGS) describes those that a scenario
-/// file can set.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Settings {
-    /// The number of data nodes, whose IDs start at 0. The master has the next ID.
-    pub node_count: u32,
-    /// The data nodes that never own a partition.
-    pub routers: Vec<NodeId>,
-    /// The data nodes that start without partitions.
-    pub joining: Vec<NodeId>,
-    /// The times from which clients know the addresses of joining nodes. Clients know the others
-    /// from the start.
-    pub join_times: Vec<(NodeId, Span)>,
-    /// The initial boundaries of key ranges, in ascending order.
-    pub split_at: Vec<Bytes>,
-    /// How long a node may be silent before others stop relying on it.
-    pub timeout: Span,
-    /// How long a client waits for a result.
-    pub client_timeout: Span,
-    /// The assignment of keys to partitions.
-    pub placement: Placement,
-    /// The path of a request from a client to an owner.
-    pub routing: Routing,
-    /// The kind of secondary index.
-    pub index: Index,
-    /// The bug that the nodes have, if any.
-    pub planted: Planted,
-    /// The number of nodes in the [group](seedbed_layers) that replaces each node.
-    pub copies: u32,
-    /// The silence after which a group replaces its leader.
-    pub failover_timeout: Span,
-    pub(super) partitions: u32,
-    pub(super) compound_keys: bool,
-    pub(super) split_keys: Option<u64>,
-    pub(super) split_rate: Option<u64>,
-    pub(super) merge_keys: Option<u64>,
-    pub(super) rebalance: Rebalance,
-    pub(super) rebalance_every: Span,
-    pub(super) copy_rows: u32,
-    pub(super) copy_pause: Span,
-    pub(super) hand_over: HandOver,
-    pub(super) index_delay: Span,
-    pub(super) recheck: bool,
-    pub(super) partial_after: Option<Span>,
-    /// The interval between a data node's reports to the master.
-    pub heartbeat: Span,
-}
 
 /// The assignment of keys to partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -157,40 +109,6 @@ pub enum Config {
     Master(Arc<Settings>),
     /// A client.
     Client(Arc<Settings>),
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        Self {
-            node_count: 1,
-            routers: Vec::new(),
-            joining: Vec::new(),
-            join_times: Vec::new(),
-            split_at: Vec::new(),
-            timeout: Span::from_millis(200),
-            client_timeout: Span::from_secs(1),
-            copies: 1,
-            failover_timeout: seedbed_layers::FAILOVER_TIMEOUT,
-            placement: Placement::HashRange,
-            routing: Routing::Client,
-            index: Index::None,
-            planted: Planted::None,
-            partitions: 12,
-            compound_keys: false,
-            split_keys: None,
-            split_rate: None,
-            merge_keys: None,
-            rebalance: Rebalance::Count,
-            rebalance_every: Span::from_millis(100),
-            copy_rows: 64,
-            copy_pause: Span::from_millis(1),
-            hand_over: HandOver::Repeat,
-            index_delay: Span::from_millis(20),
-            recheck: false,
-            partial_after: None,
-            heartbeat: Span::from_millis(25),
-        }
-    }
 }
 
 impl Placement {

@@ -8,13 +8,14 @@ use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{Disk, Halt, NodeId};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::config::{Index, Routing, Settings};
+use super::config::{Index, Routing};
 use super::index::{indexed_key, terms};
 use super::map::{Map, Partition, Range};
 use super::message::{Answer, Message, Report, Request, Task, Timer};
 use super::moves::Move;
 use super::node::{Cx, Handled, Node};
 use super::note::Note;
+use super::settings::Settings;
 use super::sizing::Usage;
 use super::store::{Row, Store};
 use seedbed_base::inspect::{

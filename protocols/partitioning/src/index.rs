@@ -8,11 +8,12 @@ use bytes::Bytes;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{Disk, Halt};
 
-use super::config::{Index, Settings};
+use super::config::Index;
 use super::data_node::DataNode;
 use super::map::Range;
 use super::message::{Answer, Message, Request, Task, Timer};
 use super::node::{Cx, Handled};
+use super::settings::Settings;
 use super::store::Row;
 use seedbed_base::inspect::IndexEntries;
 use seedbed_base::replication::log::{Call, Origin};

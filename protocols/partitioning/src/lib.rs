@@ -71,7 +71,7 @@ mod settings;
 mod sizing;
 mod store;
 
-pub use config::{Config, HandOver, Index, Placement, Planted, Rebalance, Routing, Settings};
+pub use config::{Config, HandOver, Index, Placement, Planted, Rebalance, Routing};
 pub use data_node::DataNode;
 pub use index::terms;
 pub use map::{Map, PARTITIONS_MAX, Partition, Range};
@@ -81,4 +81,5 @@ pub use node::Node;
 pub use note::Note;
 pub use query::Query;
 pub use settings::SETTINGS;
+pub use settings::Settings;
 pub use sizing::Usage;

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Halt, LocalInstant, NodeId};
 
-use super::config::{Placement, Rebalance, Settings};
+use super::config::{Placement, Rebalance};
 use super::map::{Map, Partition};
 use super::message::{Message, Report, Timer};
 use super::node::{Cx, Handled, Node};
+use super::settings::Settings;
 use seedbed_base::inspect::{Inspect, Rest, Status};
 use seedbed_base::replication::node_role::NodeRole;
 use seedbed_base::replication::vocabulary::amount;

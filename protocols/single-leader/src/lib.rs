@@ -34,6 +34,7 @@
 //!
 //! | folder | contents |
 //! |---|---|
+//! | [`node`] | The node type, which has one of the roles. |
 //! | [`replica`] | A replica's roles and common state. Every event arrives here first. |
 //! | [`writes`] | The leader and the follower: appending, shipping, committing and applying. |
 //! | [`reads`] | Reads that wait for a position or for proof of leadership, and long reads. |
@@ -43,8 +44,6 @@
 //! | [`clients`] | Routing, retries and timeouts. |
 //! | [`types`] | Messages, timers and notes. They depend only on the settings. |
 //! | [`settings`] | Everything that can be configured. It depends on no other folder. |
-//!
-//! The settings in [`Extensions`] need an [`extended::Node`]; [`host`] explains why.
 //!
 //! A cluster may have several [groups](Group) of replicas, each with its own leader, followers, log
 //! and share of the keys. Groups are unaware of each other, and only clients know about all of
@@ -145,8 +144,6 @@ mod arbiters;
 mod catching_up;
 mod clients;
 mod elections;
-pub mod extended;
-mod host;
 mod node;
 pub mod reads;
 mod replica;
@@ -169,11 +166,13 @@ pub use replica::Replica;
 pub use seedbed_base::replication::calls::WAITING_WRITES_MAX;
 pub use settings::{
     ARBITER, Acknowledgement, Apply, ArbiterConfig, Arbitration, Cascade, Choice, Choose,
-    ClientConfig, CommitPoint, Config, EXTENSIONS, Election, Extensions, Group, Guard, Guarded,
-    Keep, Level, LongReads, Outside, OutsideStoreConfig, PHI_MAX, Part, Planted, Reads,
-    ReplicaConfig, Retention, Rewound, Routing, SETTINGS, Settings, Setup, Switchover,
-    TokenStoreConfig, Upstream, VoterChange, Wait, acknowledgement,
+    ClientConfig, CommitPoint, Config, Election, Group, Guard, Guarded, Keep, Level, LongReads,
+    Outside, OutsideStoreConfig, PHI_MAX, Part, Planted, Reads, ReplicaConfig, Retention, Rewound,
+    Routing, SETTINGS, Settings, Setup, Switchover, TokenStoreConfig, Upstream, VoterChange, Wait,
+    acknowledgement,
 };
-pub use types::{AnsweredBy, LongRead, Message, Note, ReadAfter, ShareTokens, Timer, Tokens};
+pub use types::{
+    AnsweredBy, LongRead, Message, Note, ReadAfter, Roster, ShareTokens, Timer, Tokens,
+};
 pub use writes::outside_store::{self, OutsideStore};
 pub use writes::{apply, cascade};

@@ -6,7 +6,7 @@ use seedbed_sim::Disk;
 
 use super::frame::OnCorruption;
 use super::lsm::{LsmEngine, LsmOptions};
-use super::settings::{self, Setting};
+use super::settings::{Setting, engines};
 use super::{BTreeOptions, CowOptions, Engine, EngineError, HashOptions, Planted, Recovery};
 use super::{
     btree::BTreeEngine, cow::CowEngine, hash::HashEngine, log::LogEngine, memory::MemoryEngine,
@@ -82,7 +82,7 @@ pub struct EngineEntry {
     /// A one-line description of the engine.
     pub about: &'static str,
     /// The engine's configurable settings.
-    pub settings: &'static [Setting],
+    pub settings: &'static [Setting<EngineOptions>],
     /// Opens the engine on a disk, creating its files or recovering their contents.
     pub open: fn(&mut dyn Disk, &EngineOptions) -> Opened,
 }
@@ -93,14 +93,14 @@ pub const CATALOG: &[EngineEntry] = &[
         kind: EngineKind::Memory,
         name: "memory",
         about: "an ordered map in memory: fast, but lost in a crash",
-        settings: settings::NONE,
+        settings: engines::NONE,
         open: |_, _| Ok((Box::new(MemoryEngine::new()), Recovery::default())),
     },
     EngineEntry {
         kind: EngineKind::Log,
         name: "log",
         about: "an append-only log without an index: writes append, reads scan back from the end",
-        settings: settings::LOG,
+        settings: engines::LOG,
         open: |disk, options| {
             let (engine, recovery) = LogEngine::open(disk, options)?;
             Ok((Box::new(engine), recovery))
@@ -110,7 +110,7 @@ pub const CATALOG: &[EngineEntry] = &[
         kind: EngineKind::Hash,
         name: "hash",
         about: "a hash-indexed log: writes append, and an index in memory locates each key",
-        settings: settings::HASH,
+        settings: engines::HASH,
         open: |disk, options| {
             let (engine, recovery) = HashEngine::open(disk, options)?;
             Ok((Box::new(engine), recovery))
@@ -120,7 +120,7 @@ pub const CATALOG: &[EngineEntry] = &[
         kind: EngineKind::Lsm,
         name: "lsm",
         about: "a log-structured merge-tree: a log and a memtable, sorted tables, compaction",
-        settings: settings::LSM,
+        settings: engines::LSM,
         open: |disk, options| {
             let (engine, recovery) = LsmEngine::open(disk, options)?;
             Ok((Box::new(engine), recovery))
@@ -130,7 +130,7 @@ pub const CATALOG: &[EngineEntry] = &[
         kind: EngineKind::BTree,
         name: "btree",
         about: "a page B-tree: pages are updated in place, and a redo log repairs them after a crash",
-        settings: settings::BTREE,
+        settings: engines::BTREE,
         open: |disk, options| {
             let (engine, recovery) = BTreeEngine::open(disk, options)?;
             Ok((Box::new(engine), recovery))
@@ -140,7 +140,7 @@ pub const CATALOG: &[EngineEntry] = &[
         kind: EngineKind::Cow,
         name: "cow",
         about: "a copy-on-write B-tree: pages in use never change, and a meta page names the current root",
-        settings: settings::COW,
+        settings: engines::COW,
         open: |disk, options| {
             let (engine, recovery) = CowEngine::open(disk, options)?;
             Ok((Box::new(engine), recovery))
@@ -154,11 +154,16 @@ pub fn open_engine(kind: EngineKind, disk: &mut dyn Disk, options: &EngineOption
 }
 
 /// The kind, name, description and settings of an engine.
-type Description = (EngineKind, &'static str, &'static str, &'static [Setting]);
+type Description = (
+    EngineKind,
+    &'static str,
+    &'static str,
+    &'static [Setting<EngineOptions>],
+);
 
 /// The [`CATALOG`] without its functions. A program that only describes an engine does not link it.
 const DESCRIPTIONS: [Description; CATALOG.len()] = {
-    let mut all = [(EngineKind::Memory, "", "", settings::NONE); CATALOG.len()];
+    let mut all = [(EngineKind::Memory, "", "", engines::NONE); CATALOG.len()];
     let mut index = 0;
     while index < all.len() {
         let entry = &CATALOG[index];
@@ -190,7 +195,7 @@ impl EngineKind {
     }
 
     /// Returns the engine's configurable settings.
-    pub fn settings(self) -> &'static [Setting] {
+    pub fn settings(self) -> &'static [Setting<EngineOptions>] {
         self.description().3
     }
 

@@ -38,7 +38,7 @@ mod pieces;
 mod planted;
 mod positions;
 mod salvage;
-mod settings;
+pub mod settings;
 mod setup;
 mod shipping;
 mod snapshots;
@@ -59,7 +59,6 @@ pub use inspection::{
 pub use pieces::{Piece, PieceRecord};
 pub use planted::Planted;
 pub use salvage::{Loss, OnChange, salvage};
-pub use settings::{Setting, SettingForm};
 pub use setup::{EngineSetup, Maintenance};
 pub use shipping::LogSlice;
 pub use stats::{EngineStats, Milestones};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use seedbed_sim::{NodeId, Span};
 
 use super::kind::LogKind;
+use super::settings::Settings;
 use seedbed_storage::EngineSetup;
 
 /// The policy for routing a client's read-only requests. All other requests go to the leader.
@@ -38,39 +39,14 @@ pub enum Planted {
     IgnoreValues,
 }
 
-/// The settings of a whole cluster, from which each node's [`Config`] is derived.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
-    /// The nodes that run replicas.
-    pub replicas: Vec<NodeId>,
-    /// The replica that accepts writes. It never changes.
-    pub leader: NodeId,
-    /// The format of the replication log.
-    pub log: LogKind,
-    /// The interval at which the leader reports the end of its log to followers. Default: 50 ms.
-    pub heartbeat: Span,
-    /// The time that a client waits for a response. Default: 1 s.
-    pub client_timeout: Span,
-    /// The time that a follower waits before repeating a request for missing transactions. Default:
-    /// 500 ms.
-    pub ask_again_after: Span,
-    /// A deliberately planted bug, for tests only.
-    #[doc(hidden)]
-    pub planted: Planted,
-}
-
 impl Settings {
     /// Returns the default settings for replicas on the first `replicas` nodes of the simulation.
     /// The first replica is the leader.
     pub fn new(replicas: u32, log: LogKind) -> Self {
         Self {
             replicas: (0..replicas).map(NodeId).collect(),
-            leader: NodeId(0),
             log,
-            heartbeat: Span::from_millis(50),
-            client_timeout: Span::from_secs(1),
-            ask_again_after: Span::from_millis(500),
-            planted: Planted::Nothing,
+            ..Self::default()
         }
     }
 

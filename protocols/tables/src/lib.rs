@@ -98,7 +98,7 @@ pub mod triggers;
 mod tests;
 
 pub use client::{Client, OPEN_CALLS_MAX};
-pub use config::{ClientConfig, Config, Planted, ReplicaConfig, Routing, Settings};
+pub use config::{ClientConfig, Config, Planted, ReplicaConfig, Routing};
 pub use kind::{LogKind, Unsafe};
 pub use leader::WINDOW;
 pub use message::{Message, Timer};
@@ -106,3 +106,4 @@ pub use node::Node;
 pub use note::Note;
 pub use replica::Replica;
 pub use settings::SETTINGS;
+pub use settings::Settings;

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Halt, NodeId, Outcome, Reason, RequestId, TimerHandle};
 
-use super::config::Settings;
 use super::driver::Drivers;
 use super::io::Io;
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled, Node};
 use super::program::Program;
+use super::settings::Settings;
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::kv::Request;
 use seedbed_base::replication::node_role::NodeRole;

@@ -1,11 +1,11 @@
-//! The settings of a cluster, the roles that they give to its nodes, and the guarantee that results.
+//! The values of the settings, the roles that they give to the nodes, and the guarantee that results.
 
 use std::sync::Arc;
 
-use bytes::Bytes;
-use seedbed_sim::{NodeId, Span};
+use seedbed_sim::NodeId;
 
 use super::command::Keys;
+use super::settings::Settings;
 use seedbed_storage::EngineSetup;
 
 /// A kind of concurrency control. The [module](super) compares them.
@@ -165,65 +165,6 @@ pub enum Planted {
     OracleForgets,
 }
 
-/// The settings of a whole cluster, from which each node's [`Config`] is derived.
-///
-/// `n` splits make `n + 1` partitions, which the first `n + 1` replicas hold in order. Every other
-/// replica, apart from the coordinator, is a read replica of all partitions.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Settings {
-    /// The number of replicas in the cluster.
-    pub replica_count: u32,
-    /// The keys that exist at the start, with their values.
-    pub initial: Vec<(Bytes, Bytes)>,
-    /// The first key of each partition after the first, in increasing order.
-    pub splits: Vec<Bytes>,
-    /// The replica that coordinates commits and is the timestamp oracle. By default, a
-    /// transaction's first partition coordinates it, or the first replica if there is an oracle.
-    pub coordinator: Option<NodeId>,
-    /// The concurrency control.
-    pub isolation: Isolation,
-    /// The rule for concurrent writes under snapshot isolation and SSI.
-    pub conflicts: Conflicts,
-    /// The handling of deadlocks.
-    pub deadlocks: Deadlocks,
-    /// The longest time for which a statement waits.
-    pub lock_timeout: Span,
-    /// Whether a transaction runs on its first partition instead of its client.
-    pub stored_procedures: bool,
-    /// The number of times that a transaction is retried after a conflict.
-    pub retries: u32,
-    /// The statements that a retry repeats.
-    pub retry: Retry,
-    /// The time between passes that remove old versions.
-    pub vacuum_interval: Span,
-    /// The commit protocol for transactions on several partitions.
-    pub commit: Commit,
-    /// The source of timestamps with two-phase commit. See [`Self::timestamp_source`].
-    pub timestamps: Timestamps,
-    /// The assumed maximum error of every clock.
-    pub clock_uncertainty: Span,
-    /// Whether a commit is announced only when its timestamp has certainly passed.
-    pub commit_wait: bool,
-    /// The time for which a coordinator waits for votes.
-    pub vote_timeout: Span,
-    /// The time after which a partition in doubt asks for the outcome, and between its inquiries.
-    /// In Percolator, this is the lifetime of a lock.
-    pub in_doubt_timeout: Span,
-    /// The time after which a partition in doubt aborts on its own, if it ever does.
-    pub heuristic_abort: Option<Span>,
-    /// The time between a read replica's requests for changes.
-    pub fetch_interval: Span,
-    /// The time after which a client reports an unknown outcome.
-    pub client_timeout: Span,
-    /// The bug to plant.
-    pub planted: Planted,
-    /// The number of nodes in the [group](seedbed_layers) that replaces each node.
-    pub copies: u32,
-    /// The silence after which a group replaces its leader.
-    pub failover_timeout: Span,
-}
-
 /// The configuration of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Config {
@@ -231,37 +172,6 @@ pub enum Config {
     Replica((Arc<Settings>, Box<EngineSetup>)),
     /// A client.
     Client(Arc<Settings>),
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        Self {
-            replica_count: 1,
-            initial: Vec::new(),
-            splits: Vec::new(),
-            coordinator: None,
-            isolation: Isolation::ReadCommitted,
-            conflicts: Conflicts::FirstUpdaterWins,
-            deadlocks: Deadlocks::Detect,
-            lock_timeout: Span::from_millis(500),
-            stored_procedures: false,
-            retries: 0,
-            retry: Retry::Transaction,
-            vacuum_interval: Span::from_secs(1),
-            commit: Commit::TwoPhase,
-            timestamps: Timestamps::PerPartition,
-            clock_uncertainty: Span::from_millis(7),
-            commit_wait: true,
-            vote_timeout: Span::from_millis(200),
-            in_doubt_timeout: Span::from_millis(250),
-            heuristic_abort: None,
-            fetch_interval: Span::from_millis(50),
-            client_timeout: Span::from_secs(1),
-            copies: 1,
-            failover_timeout: seedbed_layers::FAILOVER_TIMEOUT,
-            planted: Planted::Nothing,
-        }
-    }
 }
 
 impl Config {

@@ -5,9 +5,9 @@ use std::collections::VecDeque;
 use seedbed_sim::NodeId;
 
 use super::command::Timestamp;
-use super::config::Settings;
 use super::message::Message;
 use super::node::Cx;
+use super::settings::Settings;
 
 /// The host's context, with the cluster's settings.
 pub(super) struct Io<'a, 'b> {

@@ -87,9 +87,7 @@ mod versions;
 pub use accesses::{Access, performed, planned};
 pub use client::Client;
 pub use command::{Cause, Command, Keys, Row, Tag, Timestamp, TransactionId};
-pub use config::{
-    Commit, Config, Conflicts, Deadlocks, Isolation, Planted, Retry, Settings, Timestamps,
-};
+pub use config::{Commit, Config, Conflicts, Deadlocks, Isolation, Planted, Retry, Timestamps};
 pub use locks::{Lock, LockMode, Wait};
 pub use message::{Execute, Incarnation, Message, Timer};
 pub use node::Node;
@@ -98,4 +96,5 @@ pub use partition::{Partition, Prepared, Session};
 pub use program::Program;
 pub use replica::Replica;
 pub use settings::SETTINGS;
+pub use settings::Settings;
 pub use versions::{Version, Versions};

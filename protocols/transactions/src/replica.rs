@@ -7,7 +7,7 @@ use imbl::OrdSet;
 use seedbed_sim::{Disk, Halt, NodeId, RequestId};
 
 use super::command::{Cause, Keys};
-use super::config::{Commit, Settings};
+use super::config::Commit;
 use super::coordinator::Coordinator;
 use super::driver::Drivers;
 use super::io::Io;
@@ -15,6 +15,7 @@ use super::message::{Message, Timer};
 use super::node::{Cx, Handled, Node};
 use super::partition::Partition;
 use super::program::Program;
+use super::settings::Settings;
 use super::shipping::{Cursor, Cursors};
 use super::store::{Store, Table};
 use seedbed_base::inspect::{Held, Inspect, Rest, Role, Status, StorageStatus, StoredValue};

@@ -22,7 +22,7 @@ use crate::recorders::{ChangeLog, DataflowLog, QuorumLog, RequestCounts, Transac
 
 #[rustfmt::skip]
 const NODES: &[Nodes] = &[
-    Nodes::new("single-leader", NodeType::of::<single_leader::extended::Node>()),
+    Nodes::new("single-leader", NodeType::of::<single_leader::Node>()),
     Nodes::new("chain", NodeType::of::<chain::Node>()),
     Nodes::new("tables", NodeType::of::<tables::Node>()),
     Nodes::new("leaderless", NodeType::recorded::<leaderless::Node, QuorumLog>()),

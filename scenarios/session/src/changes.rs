@@ -273,7 +273,7 @@ mod tests {
             assert_eq!(
                 old.cluster
                     .protocol
-                    .settings()
+                    .family()
                     .fixed_setting(&new.cluster.protocol),
                 None
             );

@@ -18,7 +18,7 @@ use seedbed_checkers::checkers::{
 };
 use seedbed_checkers::history::{Function, History, Operation, OperationId};
 use seedbed_checkers::measures::{self, plural};
-use seedbed_model::families::additions::Harm;
+use seedbed_model::file::intended::Harm;
 use seedbed_model::file::model::{Scenario, Step};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Fault, Instant, Syncs};
@@ -256,7 +256,8 @@ impl Doubts<'_> {
                 continue;
             }
             let concerns = |key: &str| keys.is_none_or(|keys| keys.contains(key));
-            let history = history.of_keys(&|key| concerns(key) && !scenario.intends(harm, key));
+            let history = history
+                .of_keys(&|key| concerns(key) && !scenario.cluster.intended.accepts(harm, key));
             let question = Question {
                 history: &history,
                 ..*self.question
@@ -348,7 +349,11 @@ impl Doubts<'_> {
         };
         let doubtful = unreadable.iter().find_map(|(earlier, read)| {
             let read = history.operation(*read);
-            let is_accepted = self.scenario.intends(Harm::Difference, &read.key);
+            let is_accepted = self
+                .scenario
+                .cluster
+                .intended
+                .accepts(Harm::Difference, &read.key);
             (may_be_behind((*earlier)?, read) && !is_accepted).then_some(read)
         });
         if let Some(read) = doubtful {
@@ -370,7 +375,9 @@ impl Doubts<'_> {
         if is_unreadable
             && begun.map(|entry| &entry.fault).any(destroys)
             && let Some(update) = operations.find(|it| {
-                it.is_ok() && it.is_update() && !self.scenario.intends(Harm::Loss, &it.key)
+                it.is_ok()
+                    && it.is_update()
+                    && !self.scenario.cluster.intended.accepts(Harm::Loss, &it.key)
             })
         {
             self.doubt_unread(
@@ -397,7 +404,7 @@ impl Doubts<'_> {
 
     /// Says how to accept harm to the key of `example`, if the protocol has `intended`.
     fn advice(&self, harm: Harm, example: &Operation) -> Option<String> {
-        let has_field = self.scenario.cluster.protocol.can_intend();
+        let has_field = self.scenario.descriptor().models_databases;
         has_field.then(|| format!("list {:?} in intended.{}", example.key, harm.field()))
     }
 
@@ -407,7 +414,7 @@ impl Doubts<'_> {
             .history
             .operations()
             .filter(|it| is_affected(it));
-        affected.all(|operation| self.scenario.intends(harm, &operation.key))
+        affected.all(|operation| self.scenario.cluster.intended.accepts(harm, &operation.key))
     }
 
     /// Returns whether the run has a violation, other than a stale read with which it may pass.

@@ -13,11 +13,11 @@ mod names;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use seedbed_base::kv::Level;
 use seedbed_checkers::history::{Function, ProcessId, Value};
+use seedbed_model::families::Protocol;
 use seedbed_model::families::statements::{self, Placeholders};
-use seedbed_model::file::model::{
-    Arrivals, Load, Protocol, RequestLevel, Scenario, Spacing, When, Writes,
-};
+use seedbed_model::file::model::{Arrivals, Load, Scenario, Spacing, When, Writes};
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Distribution, FaultId, Instant, NodeId, Seed, Span, Stream};
 use seedbed_store::workload::{Chooser, Popularity};
@@ -73,7 +73,7 @@ pub(super) struct Intent {
     pub(super) key: Arc<str>,
     pub(super) function: Function,
     pub(super) replica: Option<NodeId>,
-    pub(super) level: Option<RequestLevel>,
+    pub(super) level: Option<Level>,
     /// The index of the scripted step, if the operation is one.
     pub(super) step: Option<usize>,
     /// The name of the workload or script that issued the operation.
@@ -594,7 +594,7 @@ impl Driver {
             intended_at: now,
             key: state.speller.key(load, key, is_missing),
             function,
-            replica: scenario.replica_of_load(load),
+            replica: load.replica,
             level: load.level,
             step: None,
             load: Arc::clone(&state.name),

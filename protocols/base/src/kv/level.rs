@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use seedbed_storage::settings::Safer;
+
 /// The number of replicas that must respond for a request to succeed. The names follow Cassandra.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Level {
@@ -23,15 +25,15 @@ pub enum Level {
     LocalQuorum,
     /// A majority of the replicas in each site.
     EachQuorum,
-    /// The given number of replicas, or all replicas if there are fewer. See [`Level::replicas`]. A
-    /// count of 0 means [`Level::LOCAL_ONE`].
+    /// The given number of replicas, or all replicas if there are fewer. See [`Level::replicas`].
     Count(u32),
+    /// One replica in the coordinator's site.
+    LocalOne,
 }
 
 impl Level {
-    /// One replica in the coordinator's site. This is a constant rather than a variant so that
-    /// exhaustive matches on `Level` keep compiling.
-    pub const LOCAL_ONE: Self = Self::Count(0);
+    /// The levels that can cure an incident.
+    pub const SAFER: Safer = Safer::Ranked(&["quorum", "each-quorum", "all"]);
 
     /// The named levels, with the names used in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
@@ -43,7 +45,7 @@ impl Level {
         ("all", Self::All),
         ("local-quorum", Self::LocalQuorum),
         ("each-quorum", Self::EachQuorum),
-        ("local-one", Self::LOCAL_ONE),
+        ("local-one", Self::LocalOne),
     ];
 
     /// Returns the level that requires `count` replicas, using a named variant if there is one.
@@ -60,7 +62,7 @@ impl Level {
     /// key has.
     pub const fn fixed_count(self) -> Option<u32> {
         match self {
-            Self::Any | Self::One | Self::LOCAL_ONE => Some(1),
+            Self::Any | Self::One | Self::LocalOne => Some(1),
             Self::Two => Some(2),
             Self::Three => Some(3),
             Self::Count(count) => Some(count),

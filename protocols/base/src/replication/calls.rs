@@ -56,24 +56,8 @@ pub struct OpenCall<T> {
     pub details: T,
 }
 
-/// The part of a [`Context`] that ending a call needs.
-pub trait CallHost {
-    fn cancel_timer(&mut self, handle: TimerHandle);
-    fn reply(&mut self, id: RequestId, outcome: Outcome<Reply>);
-}
-
-impl<P: Process<Reply = Reply>> CallHost for Context<'_, P> {
-    fn cancel_timer(&mut self, handle: TimerHandle) {
-        Context::cancel_timer(self, handle);
-    }
-
-    fn reply(&mut self, id: RequestId, outcome: Outcome<Reply>) {
-        Context::reply(self, id, outcome);
-    }
-}
-
 impl<T> OpenCall<T> {
-    pub fn cancel_timers(&mut self, cx: &mut (impl CallHost + ?Sized)) {
+    pub fn cancel_timers(&mut self, cx: &mut Context<'_, impl Process<Reply = Reply>>) {
         cx.cancel_timer(self.give_up);
         if let Some(retry) = self.retry.take() {
             cx.cancel_timer(retry);
@@ -175,7 +159,7 @@ impl<T> Calls<T> {
         &mut self,
         mut call: OpenCall<T>,
         outcome: Outcome<Reply>,
-        cx: &mut (impl CallHost + ?Sized),
+        cx: &mut Context<'_, impl Process<Reply = Reply>>,
     ) -> Option<OpenCall<T>> {
         call.cancel_timers(cx);
         cx.reply(call.request, outcome);

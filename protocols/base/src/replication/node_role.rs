@@ -42,12 +42,17 @@ pub trait NodeRole<N: Process>: Inspect + Sized {
 }
 
 /// Generates a protocol's node type from its roles. `Config` must have a variant for each role.
+///
+/// The list may begin with the functions for [`Process::closing_message`] and [`Process::runs_beside`].
 #[macro_export]
 macro_rules! nodes {
     ($($(#[$about:meta])* $part:ident,)+) => {
         $crate::nodes! { closing_message = |_, _| None; $($(#[$about])* $part,)+ }
     };
     (closing_message = $closing:expr; $($(#[$about:meta])* $part:ident,)+) => {
+        $crate::nodes! { closing_message = $closing; runs_beside = |_| None; $($(#[$about])* $part,)+ }
+    };
+    (closing_message = $closing:expr; runs_beside = $beside:expr; $($(#[$about:meta])* $part:ident,)+) => {
         /// The context that a handler uses to interact with its host.
         pub(super) type Cx<'a> = seedbed_sim::Context<'a, Node>;
 
@@ -102,6 +107,11 @@ macro_rules! nodes {
             fn closing_message(config: &Config, refused: Option<&Message>) -> Option<Message> {
                 let message: fn(&Config, Option<&Message>) -> Option<Message> = $closing;
                 message(config, refused)
+            }
+
+            fn runs_beside(config: &Config) -> Option<NodeId> {
+                let replica: fn(&Config) -> Option<NodeId> = $beside;
+                replica(config)
             }
         }
 

@@ -28,12 +28,13 @@ macro_rules! notes {
     // kinds.
     (
         @next $attributes:tt [$($variants:tt)*] [$($kinds:tt)*]
-        $(#[doc = $doc:literal])* #[kind = $kind:literal] $variant:ident $fields:tt,
+        $(#[doc = $doc:literal])* #[kind = $kind:literal]
+        $variant:ident $({ $($named:tt)* })? $(($($unnamed:tt)*))?,
         $($rest:tt)*
     ) => {
         notes!(
             @next $attributes
-            [$($variants)* $(#[doc = $doc])* $variant $fields,]
+            [$($variants)* $(#[doc = $doc])* $variant $({ $($named)* })? $(($($unnamed)*))?,]
             [$($kinds)* $kind => Self::$variant { .. },]
             $($rest)*
         );

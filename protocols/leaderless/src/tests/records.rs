@@ -5,8 +5,9 @@ use proptest::prelude::*;
 use seedbed_sim::WallTime;
 
 use super::super::cells::Update;
-use super::super::config::{Conflicts, Settings};
+use super::super::config::Conflicts;
 use super::super::record::Record;
+use super::super::settings::Settings;
 use seedbed_base::kv::{CausalContext, Operation};
 use seedbed_crdt::versioning::ActorId;
 

@@ -4,10 +4,10 @@
 use bytes::Bytes;
 
 use crate::change::Update;
-use crate::config::Settings;
 use crate::data::Data;
 use crate::parts::{PartReader, push_number};
 use crate::record::Record;
+use crate::settings::Settings;
 use seedbed_crdt::ot::{CommittedOperation, TextOperation};
 use seedbed_crdt::versioning::ActorId;
 

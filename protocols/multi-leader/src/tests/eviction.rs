@@ -32,7 +32,11 @@ fn settings(leaders: u32) -> Settings {
 }
 
 fn evicting(settings: Settings, engine: EngineKind, crash: CrashPolicy) -> Cluster {
-    let nodes = settings.clone().nodes().evicting_after(TIMEOUT);
+    let nodes = Settings {
+        evict_after: Some(TIMEOUT),
+        ..settings.clone()
+    }
+    .nodes();
     Cluster::of(settings, &nodes, engine, crash)
 }
 

@@ -4,8 +4,9 @@
 
 use seedbed_sim::NodeId;
 
+use crate::node::{Cx, Handled};
 use crate::replica::{Replica, Role};
-use crate::types::{Cx, ExtraMessage, Handled, Message, Note};
+use crate::types::{Message, Note};
 use crate::writes::leader::Leader;
 use seedbed_base::replication::log::Epoch;
 
@@ -13,22 +14,18 @@ impl Replica {
     /// Notifies the arbiters that this replica has started, and so does not lead. With separate reports
     /// every replica does so, because a leader that has lost its disk does not know that it led.
     pub(crate) fn announce_start(&mut self, cx: &mut Cx<'_>) {
-        let extensions = &self.core.extensions;
-        if let Some(member) = self
-            .member
-            .as_mut()
-            .filter(|_| extensions.restart_keeps_role)
-        {
+        let settings = &self.core.config.settings;
+        if let Some(member) = self.member.as_mut().filter(|_| settings.restart_keeps_role) {
             member.awaits_demotion = member.epoch_file.voted_for() == Some(cx.node());
         }
         match self.core.config.arbiter() {
-            Some(_) if extensions.arbiter_quorum.is_some() => {
-                for arbiter in &extensions.arbiters {
-                    cx.send_extra(*arbiter, ExtraMessage::Started);
+            Some(_) if settings.arbiter_quorum.is_some() => {
+                for arbiter in &settings.arbiters {
+                    cx.send(*arbiter, Message::Started);
                 }
             }
-            Some(arbiter) if extensions.report_every.is_some() => {
-                cx.send_extra(arbiter, ExtraMessage::Started);
+            Some(arbiter) if settings.report_every.is_some() => {
+                cx.send(arbiter, Message::Started);
             }
             _ => self.resign(cx),
         }
@@ -36,7 +33,7 @@ impl Replica {
 
     /// Returns whether this replica leads until an arbiter demotes it, whatever other replicas say.
     pub(crate) fn ignores_other_leaders(&self) -> bool {
-        self.core.extensions.demote_after.is_some() && matches!(self.role, Role::Leader(_))
+        self.core.config.settings.demote_after.is_some() && matches!(self.role, Role::Leader(_))
             || self.awaits_demotion()
     }
 
@@ -100,11 +97,12 @@ impl Replica {
         let disconnected = member.disconnected_for(&self.core, cx);
         if self
             .core
-            .extensions
+            .config
+            .settings
             .disconnected_max
             .is_some_and(|max| disconnected > max)
         {
-            cx.send_extra(arbiter, ExtraMessage::Disconnected(disconnected, end));
+            cx.send(arbiter, Message::Disconnected(disconnected, end.into()));
         } else {
             cx.send(arbiter, end);
         }
@@ -128,6 +126,36 @@ impl Replica {
         cx.note(Note::Elected { epoch, votes: 1 });
         let leader = Leader::elected(&mut self.core, &member.peers, cx)?;
         self.role = Role::Leader(leader);
+        Ok(())
+    }
+
+    /// Handles an arbiter's message that changes no role: a ping, or the response to a report.
+    pub(crate) fn on_arbiter_check(
+        &mut self,
+        arbiter: NodeId,
+        message: Message,
+        cx: &mut Cx<'_>,
+    ) -> Handled {
+        match (message, &mut self.role) {
+            (Message::Ping(pinged_in), role) => {
+                let (epoch, leads) = (self.core.config.epoch, matches!(role, Role::Leader(_)));
+                let leads = leads || pinged_in > epoch && self.awaits_demotion();
+                cx.send(
+                    arbiter,
+                    Message::Pong {
+                        pinged_in,
+                        epoch,
+                        leads,
+                    },
+                );
+            }
+            (Message::Renewed(sent_at), Role::Leader(leader)) => leader.on_renewed(sent_at),
+            (Message::InSyncOk(roster), Role::Leader(leader)) => {
+                leader.on_standbys_recorded(&mut self.core, &roster, cx)?;
+            }
+            // The replica has stopped leading since its report.
+            _ => {}
+        }
         Ok(())
     }
 }

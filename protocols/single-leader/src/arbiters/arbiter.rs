@@ -98,15 +98,13 @@
 //!   disk is lost, an epoch may have two leaders. Real systems use several nodes that reach
 //!   agreement, such as etcd or ZooKeeper under Patroni, or a [panel](crate::arbiters::panel) of Sentinels.
 //! - An old leader that is not powered off continues until it learns of its successor, unless it
-//!   has a [lease](crate::Extensions::renewal_timeout). Patroni can also use a watchdog, which
+//!   has a [lease](crate::Settings::renewal_timeout). Patroni can also use a watchdog, which
 //!   resets the machine if the leader is too slow to step down.
 //! - A [power switch](seedbed_sim::Power) always responds. An unresponsive switch would block the
 //!   arbiter. In that case, Pacemaker keeps retrying or tries another route to the same machine,
 //!   and appoints no leader in the meantime.
 //! - Before declaring a leader dead, Orchestrator also asks the followers whether they can still
 //!   reach it.
-
-use std::sync::Arc;
 
 use seedbed_ordered::SortedSet;
 use seedbed_sim::{Halt, LocalInstant, NodeId, Span, TimerHandle};
@@ -115,10 +113,12 @@ use super::candidates::{Appointments, LogEnd, LogEnds, Vacancy};
 use super::in_sync::RosterFile;
 use crate::elections::detector::Detector;
 use crate::elections::epoch_file::EpochFile;
-use crate::settings::{ArbiterConfig, Extensions, Planted, silence_max};
-use crate::types::{Cx, ExtraMessage, Handled, Handlers, Message, Note, Roster, Timer};
+use crate::node::{Cx, Handled, Node};
+use crate::settings::{ArbiterConfig, Planted, silence_max};
+use crate::types::{Message, Note, Roster, Timer};
 use seedbed_base::inspect::{Inspect, Seeking, Status};
 use seedbed_base::replication::log::{Epoch, LogIndex};
+use seedbed_base::replication::node_role::NodeRole;
 
 pub use crate::settings::{Arbitration, Choose};
 
@@ -127,7 +127,6 @@ pub use crate::settings::{Arbitration, Choose};
 #[derive(Clone, Debug)]
 pub struct Arbiter {
     config: ArbiterConfig,
-    extensions: Arc<Extensions>,
     /// The replicas that have refused a connection in this epoch.
     closed: SortedSet<NodeId>,
     /// The current epoch and the leader appointed for it.
@@ -165,30 +164,29 @@ enum Task {
     },
 }
 
-impl Handlers for Arbiter {
+impl NodeRole<Node> for Arbiter {
     type Config = ArbiterConfig;
 
-    fn boot(
-        config: &ArbiterConfig,
-        extensions: &Arc<Extensions>,
-        cx: &mut Cx<'_>,
-    ) -> Result<Self, Halt> {
+    fn boot(config: &ArbiterConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let epoch_file = EpochFile::open(cx.disk(), config.settings.planted)?;
         let mut arbiter = Self {
             config: config.clone(),
-            extensions: Arc::clone(extensions),
             closed: SortedSet::new(),
             task: Task::asks(None),
             appointments: Appointments::boot(epoch_file.epoch(), epoch_file.voted_for()),
             epoch_file,
-            in_sync: extensions
+            in_sync: config
+                .settings
                 .in_sync
                 .then(|| RosterFile::open(cx.disk()))
                 .transpose()?,
             detector: Detector::new(
                 config.arbitration.timeout,
                 config.settings.phi,
-                extensions.report_every.unwrap_or(config.settings.heartbeat),
+                config
+                    .settings
+                    .report_every
+                    .unwrap_or(config.settings.heartbeat),
             ),
             timer: None,
             spared: None,
@@ -246,50 +244,36 @@ impl Handlers for Arbiter {
                 return self.begin_epoch(None, cx);
             }
             Message::Outdated { .. } => {}
-            other => unreachable!("{from} sends an arbiter {other:?}"),
-        }
-        Ok(())
-    }
-
-    fn on_extra_message(
-        &mut self,
-        from: NodeId,
-        message: ExtraMessage,
-        cx: &mut Cx<'_>,
-    ) -> Handled {
-        match message {
-            ExtraMessage::Renew {
+            Message::Renew {
                 epoch,
                 acknowledged,
                 sent_at,
             } => {
                 self.on_alive(from, (epoch, acknowledged), cx);
                 if epoch == self.epoch_file.epoch() {
-                    cx.send_extra(from, ExtraMessage::Renewed(sent_at));
+                    cx.send(from, Message::Renewed(sent_at));
                 }
-                Ok(())
             }
-            ExtraMessage::InSync(roster) => {
-                if roster.epoch == self.epoch_file.epoch() {
+            Message::InSync(roster) => {
+                if roster.epoch == known {
                     let file = self
                         .in_sync
                         .as_mut()
                         .expect("all nodes have the same settings");
                     file.record(cx.disk(), roster.clone())?;
-                    cx.send_extra(from, ExtraMessage::InSyncOk(roster));
+                    cx.send(from, Message::InSyncOk(roster));
                 }
-                Ok(())
             }
-            ExtraMessage::Started => {
-                let epoch = self.epoch_file.epoch();
-                self.on_message(from, Message::Resign { epoch }, cx)
+            Message::Started => {
+                self.on_message(from, Message::Resign { epoch: known }, cx)?;
             }
-            ExtraMessage::Closed { .. } => {
+            Message::Closed { .. } => {
                 self.closed.insert(from);
-                self.choose_if_all_answered(cx)
+                self.choose_if_all_answered(cx)?;
             }
             other => unreachable!("{from} sends an arbiter {other:?}"),
         }
+        Ok(())
     }
 
     fn on_timer(&mut self, _: Timer, cx: &mut Cx<'_>) -> Handled {
@@ -409,7 +393,7 @@ impl Arbiter {
     fn begin_epoch(&mut self, before: Option<NodeId>, cx: &mut Cx<'_>) -> Handled {
         let epoch = self.epoch_file.epoch().next();
         self.epoch_file.adopt(cx.disk(), epoch, None)?;
-        self.task = Task::asks(before.filter(|_| self.extensions.candidate_timeout.is_none()));
+        self.task = Task::asks(before.filter(|_| self.config.settings.candidate_timeout.is_none()));
         self.closed.clear();
         self.ask(cx);
         Ok(())
@@ -427,7 +411,7 @@ impl Arbiter {
             }
         }
         let usual = silence_max(self.config.settings.heartbeat);
-        self.wake_after(self.extensions.candidate_timeout.unwrap_or(usual), cx);
+        self.wake_after(self.config.settings.candidate_timeout.unwrap_or(usual), cx);
     }
 
     fn wake_after(&mut self, span: Span, cx: &mut Cx<'_>) {
@@ -478,10 +462,7 @@ impl Arbiter {
             _ => {
                 let roster = self.in_sync.as_ref().and_then(|it| it.current.as_ref());
                 let eligible = roster.map_or_else(|| Ok(ends.clone()), |it| it.candidates(ends));
-                eligible.and_then(|it| {
-                    self.appointments
-                        .candidate(&self.config, &self.extensions, &it)
-                })
+                eligible.and_then(|it| self.appointments.candidate(&self.config, &it))
             }
         };
         let leader = match candidate {

@@ -34,7 +34,7 @@ use seedbed_ordered::SortedMap;
 use seedbed_sim::{NodeId, Span};
 
 use super::known_positions::KnownPositions;
-use crate::settings::{Acknowledgement, ArbiterConfig, Choose, Extensions, Holders, Wait};
+use crate::settings::{Acknowledgement, ArbiterConfig, Choose, Holders, Wait};
 use seedbed_base::replication::log::{Epoch, LogIndex};
 
 /// The number of recent appointments that the arbiter remembers. For older epochs, it must assume
@@ -134,11 +134,10 @@ impl Appointments {
     pub(crate) fn candidate(
         &self,
         config: &ArbiterConfig,
-        extensions: &Extensions,
         ends: &LogEnds,
     ) -> Result<NodeId, Vacancy> {
         // With a set of in-sync followers, `ends` holds only replicas that are safe to promote.
-        let is_careful = !extensions.promote_any && !extensions.in_sync;
+        let is_careful = !config.settings.promote_any && !config.settings.in_sync;
         let replicas = &config.replicas;
         let wanted = if is_careful {
             replicas.len().div_ceil(2)

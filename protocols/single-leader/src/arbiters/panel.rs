@@ -25,20 +25,18 @@
 //!   which takes a majority of the arbiters and a few round trips.
 //! - Followers leave the old leader when they report their positions, not after the promotion.
 
-use std::ops::Range;
-use std::sync::Arc;
-
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Halt, LocalInstant, NodeId, Span};
+use std::ops::Range;
 
 use super::candidates::LogEnds;
 use crate::elections::epoch_file::EpochFile;
-use crate::settings::{ArbiterConfig, Extensions, silence_max};
-use crate::types::{
-    Cx, ExtraMessage, ExtraNote, Handled, Handlers, Message, Note, Timer, first_period, random_span,
-};
+use crate::node::{Cx, Handled, Node, first_period, random_span};
+use crate::settings::{ArbiterConfig, silence_max};
+use crate::types::{Message, Note, Timer};
 use seedbed_base::inspect::{Inspect, Seeking, Status};
 use seedbed_base::replication::log::Epoch;
+use seedbed_base::replication::node_role::NodeRole;
 
 /// The number of ticks per ping. Sentinel pings every second, and `sentinelTimer` draws its
 /// frequency from this range.
@@ -49,9 +47,8 @@ const UNANNOUNCED_PINGS: u64 = 2;
 
 /// One of several arbiters. See the [module](self).
 #[derive(Clone, Debug)]
-pub(crate) struct PanelArbiter {
+pub struct PanelArbiter {
     config: ArbiterConfig,
-    extensions: Arc<Extensions>,
     /// The latest epoch, and the arbiter that this one voted for in it.
     epoch_file: EpochFile,
     next_ping: LocalInstant,
@@ -107,22 +104,17 @@ enum Stage {
     Asking(LogEnds),
 }
 
-impl Handlers for PanelArbiter {
+impl NodeRole<Node> for PanelArbiter {
     type Config = ArbiterConfig;
 
-    fn boot(
-        config: &ArbiterConfig,
-        extensions: &Arc<Extensions>,
-        cx: &mut Cx<'_>,
-    ) -> Result<Self, Halt> {
+    fn boot(config: &ArbiterConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         assert!(
-            extensions.arbiters.contains(&cx.node()),
+            config.settings.arbiters.contains(&cx.node()),
             "{} is not listed as an arbiter",
             cx.node()
         );
         let mut arbiter = Self {
             config: config.clone(),
-            extensions: Arc::clone(extensions),
             epoch_file: EpochFile::open(cx.disk(), config.settings.planted)?,
             next_ping: cx.clock(),
             watch: Watch {
@@ -132,62 +124,24 @@ impl Handlers for PanelArbiter {
         };
         arbiter.on_timer(Timer::Arbiter, cx)?;
         // A new cluster should have its leader at once, so the first epoch does not wait for pongs.
-        if arbiter.epoch_file.epoch() == Epoch::default() && extensions.arbiters[0] == cx.node() {
+        if arbiter.epoch_file.epoch() == Epoch::default()
+            && config.settings.arbiters[0] == cx.node()
+        {
             arbiter.nominate(vec![arbiter.watch.leader], cx)?;
         }
-        arbiter.next_ping = cx.clock() + first_period(extensions, arbiter.period(), cx);
+        arbiter.next_ping = cx.clock() + first_period(&config.settings, arbiter.period(), cx);
         Ok(arbiter)
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
-        let attempt = self
-            .watch
-            .attempt
-            .as_mut()
-            .map(|it| (it.epoch, &mut it.stage));
-        match (message, attempt) {
-            (Message::Vote { epoch }, Some((own, Stage::Voting(votes)))) if epoch == own => {
-                votes.insert(from);
-            }
-            (
-                Message::LogEnd {
-                    epoch,
-                    last,
-                    last_epoch,
-                },
-                Some((own, Stage::Asking(ends))),
-            ) if epoch == own => {
-                ends.insert(from, (last_epoch, last));
-            }
-            (Message::HandOver { epoch, to }, _) if epoch == self.watch.epoch => {
-                (self.watch.heir, self.watch.stalled_since) = (Some(to), Some(cx.clock()));
-            }
-            (Message::Outdated { epoch }, _) => self.learn_epoch(epoch, cx)?,
-            // Any other message is late, or reports something that the pongs show too.
-            _ => {}
-        }
-        // Ticks pace a failover. Giving a live leader a new epoch has no counterpart in Sentinel,
-        // so it takes as little time as possible.
-        if self.watch.suspecting.is_empty() {
-            self.continue_attempt(cx);
-        }
-        Ok(())
-    }
-
-    fn on_extra_message(
-        &mut self,
-        from: NodeId,
-        message: ExtraMessage,
-        cx: &mut Cx<'_>,
-    ) -> Handled {
         let watch = &mut self.watch;
         let is_suspected = |epoch| epoch == watch.epoch && !watch.suspecting.is_empty();
         match message {
-            ExtraMessage::Closed { .. } if from == watch.leader => {
+            Message::Closed { .. } if from == watch.leader => {
                 watch.unanswered_since.get_or_insert(cx.clock());
             }
-            ExtraMessage::Started => cx.send_extra(from, ExtraMessage::Ping(watch.epoch)),
-            ExtraMessage::Pong {
+            Message::Started => cx.send(from, Message::Ping(watch.epoch)),
+            Message::Pong {
                 pinged_in,
                 epoch,
                 leads,
@@ -195,17 +149,17 @@ impl Handlers for PanelArbiter {
                 self.learn_epoch(epoch, cx)?;
                 self.on_pong(from, epoch, leads, cx);
             }
-            ExtraMessage::Hello(epoch, leader) if epoch > watch.epoch => {
+            Message::Hello(epoch, leader) if epoch > watch.epoch => {
                 self.learn_epoch(epoch, cx)?;
                 self.switch_to(epoch, leader, cx);
             }
-            ExtraMessage::Suspect(epoch) if is_suspected(epoch) => {
-                cx.send_extra(from, ExtraMessage::SuspectOk(epoch));
+            Message::Suspect(epoch) if is_suspected(epoch) => {
+                cx.send(from, Message::SuspectOk(epoch));
             }
-            ExtraMessage::SuspectOk(epoch) if is_suspected(epoch) => {
+            Message::SuspectOk(epoch) if is_suspected(epoch) => {
                 watch.suspecting.insert(from);
             }
-            ExtraMessage::Nominate { epoch, after } if after >= watch.epoch => {
+            Message::Nominate { epoch, after } if after >= watch.epoch => {
                 let known = self.epoch_file.epoch();
                 if epoch > known {
                     self.vote(epoch, from, cx)?;
@@ -214,17 +168,23 @@ impl Handlers for PanelArbiter {
                     cx.send(from, Message::Outdated { epoch: known });
                 }
             }
-            ExtraMessage::Disconnected(time, end) => {
+            Message::Disconnected(time, end) => {
                 if self.drops_candidate(from, time, cx) {
                     return Ok(());
                 }
-                self.on_message(from, end, cx)?;
+                self.on_attempt_message(from, *end, cx)?;
             }
-            ExtraMessage::FindLeader(call) => {
-                cx.send_extra(from, ExtraMessage::LeaderIs(call, watch.leader));
+            Message::FindLeader(call) => {
+                cx.send(from, Message::LeaderIs(call, watch.leader));
             }
-            // Any other message concerns another leader than the current one.
-            _ => {}
+            // These concern another leader than the current one.
+            Message::Closed { .. }
+            | Message::Pong { .. }
+            | Message::Hello(..)
+            | Message::Suspect(_)
+            | Message::SuspectOk(_)
+            | Message::Nominate { .. } => {}
+            other => self.on_attempt_message(from, other, cx)?,
         }
         Ok(())
     }
@@ -236,7 +196,7 @@ impl Handlers for PanelArbiter {
         }
         let silent = self.silence(cx) >= self.config.arbitration.timeout;
         if silent && (self.watch.suspecting.insert(cx.node()) || is_ping_due) {
-            self.broadcast(&ExtraMessage::Suspect(self.watch.epoch), cx);
+            self.broadcast(&Message::Suspect(self.watch.epoch), cx);
         }
         let count = self.watch.suspecting.len();
         if self.silence(cx) >= self.config.arbitration.timeout + self.patience() {
@@ -272,7 +232,7 @@ impl Inspect for PanelArbiter {
     }
 
     fn seeking(&self, _: &dyn Fn(NodeId) -> String) -> Option<Seeking> {
-        let all = self.extensions.arbiters.len();
+        let all = self.config.settings.arbiters.len();
         let waits_for = self.watch.obstacle.map(|it| match it {
             Obstacle::Quorum(count) => format!(
                 "the leader is silent for {count} of the {all} arbiters, but the quorum is {}",
@@ -294,20 +254,58 @@ impl Inspect for PanelArbiter {
 }
 
 impl PanelArbiter {
+    /// Handles a message that may advance an attempt to appoint a leader.
+    fn on_attempt_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
+        let attempt = self
+            .watch
+            .attempt
+            .as_mut()
+            .map(|it| (it.epoch, &mut it.stage));
+        match (message, attempt) {
+            (Message::Vote { epoch }, Some((own, Stage::Voting(votes)))) if epoch == own => {
+                votes.insert(from);
+            }
+            (
+                Message::LogEnd {
+                    epoch,
+                    last,
+                    last_epoch,
+                },
+                Some((own, Stage::Asking(ends))),
+            ) if epoch == own => {
+                ends.insert(from, (last_epoch, last));
+            }
+            (Message::HandOver { epoch, to }, _) if epoch == self.watch.epoch => {
+                (self.watch.heir, self.watch.stalled_since) = (Some(to), Some(cx.clock()));
+            }
+            (Message::Outdated { epoch }, _) => self.learn_epoch(epoch, cx)?,
+            // Any other message is late, or reports something that the pongs show too.
+            _ => {}
+        }
+        // Ticks pace a failover. Giving a live leader a new epoch has no counterpart in Sentinel,
+        // so it takes as little time as possible.
+        if self.watch.suspecting.is_empty() {
+            self.continue_attempt(cx);
+        }
+        Ok(())
+    }
+
     fn period(&self) -> Span {
-        self.extensions
+        self.config
+            .settings
             .report_every
             .unwrap_or(self.config.settings.heartbeat)
     }
 
     fn quorum(&self) -> usize {
-        self.extensions
+        self.config
+            .settings
             .arbiter_quorum
             .expect("a panel has a quorum") as usize
     }
 
     fn votes_needed(&self) -> usize {
-        (self.extensions.arbiters.len() / 2 + 1).max(self.quorum())
+        (self.config.settings.arbiters.len() / 2 + 1).max(self.quorum())
     }
 
     /// Drops a replica from the failover if it had been disconnected for too long when the leader was
@@ -316,7 +314,11 @@ impl PanelArbiter {
         let since_found = self
             .silence(cx)
             .saturating_sub(self.config.arbitration.timeout);
-        let limit = self.extensions.disconnected_max.map(|it| it + since_found);
+        let limit = self
+            .config
+            .settings
+            .disconnected_max
+            .map(|it| it + since_found);
         let is_dropped =
             !self.watch.suspecting.is_empty() && limit.is_some_and(|it| disconnected > it);
         if let Some(attempt) = self.watch.attempt.as_mut().filter(|_| is_dropped) {
@@ -337,10 +339,10 @@ impl PanelArbiter {
             .map_or(Span::ZERO, |at| cx.clock().since(at))
     }
 
-    fn broadcast(&self, message: &ExtraMessage, cx: &mut Cx<'_>) {
+    fn broadcast(&self, message: &Message, cx: &mut Cx<'_>) {
         let me = cx.node();
-        for arbiter in self.extensions.arbiters.iter().filter(|it| **it != me) {
-            cx.send_extra(*arbiter, message.clone());
+        for arbiter in self.config.settings.arbiters.iter().filter(|it| **it != me) {
+            cx.send(*arbiter, message.clone());
         }
     }
 
@@ -348,12 +350,9 @@ impl PanelArbiter {
         self.next_ping = cx.clock() + self.period();
         self.watch.unanswered_since.get_or_insert(cx.clock());
         for replica in &*self.config.replicas {
-            cx.send_extra(*replica, ExtraMessage::Ping(self.watch.epoch));
+            cx.send(*replica, Message::Ping(self.watch.epoch));
         }
-        self.broadcast(
-            &ExtraMessage::Hello(self.watch.epoch, self.watch.leader),
-            cx,
-        );
+        self.broadcast(&Message::Hello(self.watch.epoch, self.watch.leader), cx);
     }
 
     fn learn_epoch(&mut self, epoch: Epoch, cx: &mut Cx<'_>) -> Handled {
@@ -379,7 +378,7 @@ impl PanelArbiter {
             }
         } else if epoch > watch.epoch && (is_own_choice || is_leader) {
             self.switch_to(epoch, from, cx);
-            self.broadcast(&ExtraMessage::Hello(epoch, from), cx);
+            self.broadcast(&Message::Hello(epoch, from), cx);
         } else if !is_leader {
             watch.rivals.entry(from).or_insert((epoch, cx.clock())).0 = epoch;
         }
@@ -387,7 +386,7 @@ impl PanelArbiter {
 
     /// Starts to watch a new leader, and checks at once whether the old one still leads.
     fn switch_to(&mut self, epoch: Epoch, leader: NodeId, cx: &mut Cx<'_>) {
-        cx.send_extra(self.watch.leader, ExtraMessage::Ping(epoch));
+        cx.send(self.watch.leader, Message::Ping(epoch));
         self.watch = Watch {
             epoch,
             leader,
@@ -403,9 +402,9 @@ impl PanelArbiter {
                 if seen_for >= self.period().saturating_mul(UNANNOUNCED_PINGS) {
                     return self.switch_to(epoch, rival, cx);
                 }
-            } else if seen_for >= self.extensions.demote_after.unwrap_or_default() {
+            } else if seen_for >= self.config.settings.demote_after.unwrap_or_default() {
                 self.watch.rivals.remove(&rival);
-                cx.note_extra(ExtraNote::Demotes(rival));
+                cx.note(Note::Demotes(rival));
                 cx.send(
                     rival,
                     Message::Depose {
@@ -427,7 +426,8 @@ impl PanelArbiter {
             return Ok(());
         }
         let retry = self
-            .extensions
+            .config
+            .settings
             .failover_retry
             .unwrap_or(self.config.arbitration.timeout);
         if watch.suspecting.len() >= self.quorum() && has_waited(retry) {
@@ -448,7 +448,8 @@ impl PanelArbiter {
         }
         // The arbiters take turns, so that they do not split the vote.
         let rank = self
-            .extensions
+            .config
+            .settings
             .arbiters
             .iter()
             .take_while(|it| **it != cx.node())
@@ -466,9 +467,9 @@ impl PanelArbiter {
     fn nominate(&mut self, candidates: Vec<NodeId>, cx: &mut Cx<'_>) -> Handled {
         let (epoch, after) = (self.epoch_file.epoch().next(), self.watch.epoch);
         self.vote(epoch, cx.node(), cx)?;
-        self.broadcast(&ExtraMessage::Nominate { epoch, after }, cx);
+        self.broadcast(&Message::Nominate { epoch, after }, cx);
         let is_failover = !self.watch.suspecting.is_empty();
-        let patience = self.extensions.vote_timeout.filter(|_| is_failover);
+        let patience = self.config.settings.vote_timeout.filter(|_| is_failover);
         self.watch.attempt = Some(Attempt {
             epoch,
             candidates,
@@ -488,7 +489,11 @@ impl PanelArbiter {
     /// Moves the attempt on to its next stage, if it has enough responses or has timed out.
     fn continue_attempt(&mut self, cx: &mut Cx<'_>) {
         let votes_needed = self.votes_needed();
-        let patience = self.extensions.candidate_timeout.unwrap_or(self.patience());
+        let patience = self
+            .config
+            .settings
+            .candidate_timeout
+            .unwrap_or(self.patience());
         let Some(attempt) = &mut self.watch.attempt else {
             return;
         };
@@ -519,12 +524,12 @@ impl PanelArbiter {
         self.watch.obstacle =
             Some(obstacle).filter(|_| chosen.is_none() && !self.watch.suspecting.is_empty());
         let Some(leader) = chosen else {
-            return cx.note_extra(ExtraNote::FailoverFailed);
+            return cx.note(Note::FailoverFailed);
         };
         cx.note(Note::Appointed { leader, epoch });
         cx.send(leader, Message::Appoint { epoch });
         if self.watch.suspecting.is_empty() {
-            cx.send_extra(leader, ExtraMessage::Ping(self.watch.epoch));
+            cx.send(leader, Message::Ping(self.watch.epoch));
         }
     }
 }

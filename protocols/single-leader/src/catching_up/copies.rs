@@ -38,9 +38,10 @@ use bytes::Bytes;
 use seedbed_sim::{LocalInstant, NodeId};
 
 use super::retention::COPY_PATIENCE;
+use crate::node::Cx;
 use crate::replica::core::Core;
 use crate::settings::Planted;
-use crate::types::{CopyBegun, CopyPart, Cx, Message, Note};
+use crate::types::{CopyBegun, CopyPart, Message, Note};
 use seedbed_base::replication::log::{EntryId, LogIndex};
 use seedbed_storage::{EngineError, SnapshotId};
 

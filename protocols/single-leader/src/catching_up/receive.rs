@@ -1,9 +1,10 @@
 //! The follower's side of a state transfer. The sender's side is in [`copies`](crate::copies).
 
+use crate::node::{Cx, Handled};
 use crate::reads::long_reads::CancelScope;
 use crate::replica::core::Core;
 use crate::replica::files::install_copy;
-use crate::types::{CopyBegun, CopyPart, Cx, Handled, Message, Note};
+use crate::types::{CopyBegun, CopyPart, Message, Note};
 use crate::writes::follower::{Follower, SyncState};
 use seedbed_base::replication::copy::Copy;
 use seedbed_base::replication::log::{EntryId, Epoch, LogIndex};

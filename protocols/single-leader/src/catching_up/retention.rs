@@ -33,9 +33,10 @@
 
 use seedbed_sim::{NodeId, Span};
 
+use crate::node::Cx;
 use crate::replica::core::Core;
 use crate::settings::Planted;
-use crate::types::{Cx, Note};
+use crate::types::Note;
 use seedbed_base::inspect::{Retained, SlotState, SlotStatus};
 use seedbed_base::replication::log::{LogIndex, ReplicatedLog};
 use seedbed_storage::EngineError;

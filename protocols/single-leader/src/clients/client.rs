@@ -9,22 +9,22 @@ use seedbed_sim::{Halt, LocalInstant, NodeId, Outcome, Reason, RequestId, Span};
 
 use super::routing::Reader;
 use super::sharing::Sharing;
-use crate::settings::{Choice, ClientConfig, Extensions, Guard, Guarded, Planted, Routing};
+use crate::node::{Cx, Handled, Node};
+use crate::settings::{Choice, ClientConfig, Guard, Guarded, Planted, Routing};
 use crate::types::{
-    AnsweredBy, Cx, ExtraMessage, Handled, Handlers, LongRead, Message, Note, ReadAfter, Timer,
-    Tokens, condition, unwrapped,
+    AnsweredBy, LongRead, Message, Note, ReadAfter, Timer, Tokens, condition, unwrapped,
 };
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::kv::{Operation, Reply, Request};
 use seedbed_base::replication::calls::{self, Calls, StoredSize, answered, proposal};
 use seedbed_base::replication::log::{Call, LogIndex, NUMBER_BYTES_MAX, Origin, Proposal};
+use seedbed_base::replication::node_role::NodeRole;
 use seedbed_storage::Change;
 
 /// A client of a single-leader cluster. It sends writes one at a time, but does not queue reads.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) config: ClientConfig,
-    extensions: Arc<Extensions>,
     /// Whether the next call must first ask the arbiters for the leader.
     must_look_up: bool,
     /// The client's view of each group of replicas, in group order.
@@ -61,18 +61,13 @@ pub(crate) struct Delivery {
     awaits_leader: bool,
 }
 
-impl Handlers for Client {
+impl NodeRole<Node> for Client {
     type Config = ClientConfig;
 
-    fn boot(
-        config: &ClientConfig,
-        extensions: &Arc<Extensions>,
-        cx: &mut Cx<'_>,
-    ) -> Result<Self, Halt> {
+    fn boot(config: &ClientConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let mut client = Self {
             config: config.clone(),
-            extensions: Arc::clone(extensions),
-            must_look_up: extensions.asks_arbiters(),
+            must_look_up: !config.arbiters.is_empty(),
             groups: config.groups.iter().map(Reader::new).collect(),
             seen: Tokens::default(),
             calls: Calls::boot(cx.disk())?,
@@ -82,84 +77,38 @@ impl Handlers for Client {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
-        let (call, outcome) = match message {
-            Message::Redirect { call, .. } if self.extensions.single_attempt => {
-                self.on_rejected(from, call, Reason::WrongNode, cx);
-                return Ok(());
+        match message {
+            Message::WriteOk { call, index } => {
+                self.on_answer(from, call, answered(from, None, index), cx)
             }
-            Message::Redirect { call, leader } => {
-                self.on_redirect(call, (from, leader), cx);
-                return Ok(());
-            }
-            Message::Behind { call, .. } => {
-                self.on_behind(call, from, cx);
-                return Ok(());
-            }
-            Message::TokensShared { call, seen } => {
-                self.on_shared(call, seen.as_ref(), cx);
-                return Ok(());
-            }
-            Message::SoFar {
-                asked_at,
-                applied,
-                leads,
-            } => {
-                self.on_so_far(from, asked_at, (applied, leads), cx);
-                return Ok(());
-            }
-            Message::WriteOk { call, index } => (call, answered(from, None, index)),
             Message::ReadOk {
                 call,
                 value,
                 applied,
-            } => (call, answered(from, value, applied)),
-            Message::Refused { call, reason } => (call, Outcome::Fail(reason)),
-            other => unreachable!("{from} sends a client {other:?}"),
-        };
-        // The call may have timed out, or another copy of the request may have been answered.
-        let is_sent = |open: &OpenCall| open.details.sharing.is_none();
-        let Some(mut open) = self.calls.take_if(call, is_sent) else {
-            cx.note(Note::LateAnswer { call, by: from });
-            return Ok(());
-        };
-        let reply = match outcome {
-            Outcome::Ok(reply) => self.learn(&open, reply, cx),
-            Outcome::Fail(reason) => {
-                self.fail(open, reason, cx);
-                return Ok(());
+            } => self.on_answer(from, call, answered(from, value, applied), cx),
+            Message::Refused { call, reason } => {
+                self.on_answer(from, call, Outcome::Fail(reason), cx)
             }
-            other => {
-                self.end(open, other, cx);
-                return Ok(());
+            Message::Redirect { call, .. } if self.config.single_attempt => {
+                self.on_rejected(from, call, Reason::WrongNode, cx)
             }
-        };
-        // If the user's devices share their tokens, a write ends only once the store knows of it.
-        match self.config.token_store {
-            Some(store) if open.is_write => {
-                open.cancel_timers(cx);
-                self.share(store, open, Some(reply), cx);
-            }
-            _ => self.end(open, Outcome::Ok(reply), cx),
-        }
-        Ok(())
-    }
-
-    fn on_extra_message(
-        &mut self,
-        from: NodeId,
-        message: ExtraMessage,
-        cx: &mut Cx<'_>,
-    ) -> Handled {
-        match message {
+            Message::Redirect { call, leader } => self.on_redirect(call, (from, leader), cx),
+            Message::Behind { call, .. } => self.on_behind(call, from, cx),
+            Message::TokensShared { call, seen } => self.on_shared(call, seen.as_ref(), cx),
+            Message::SoFar {
+                asked_at,
+                applied,
+                leads,
+            } => self.on_so_far(from, asked_at, (applied, leads), cx),
             // A client that retries does so when its timer fires.
-            ExtraMessage::Closed { .. } if !self.extensions.single_attempt => {}
-            ExtraMessage::Closed {
+            Message::Closed { .. } if !self.config.single_attempt => {}
+            Message::Closed {
                 refused: Some(call),
             } => self.on_rejected(from, call, Reason::Unavailable, cx),
-            ExtraMessage::Closed { refused: None } => self.on_closed(from, cx),
+            Message::Closed { refused: None } => self.on_closed(from, cx),
             // The history must name the leader, whose log decides whether the write survives.
-            ExtraMessage::Relayed(leader, response) => self.on_message(leader, response, cx)?,
-            ExtraMessage::LeaderIs(call, leader) => self.on_leader_found(call, leader, cx),
+            Message::Relayed(leader, response) => self.on_message(leader, *response, cx)?,
+            Message::LeaderIs(call, leader) => self.on_leader_found(call, leader, cx),
             other => unreachable!("{from} sends a client {other:?}"),
         }
         Ok(())
@@ -226,6 +175,35 @@ impl Inspect for Client {
 }
 
 impl Client {
+    /// Handles a replica's answer to a call.
+    fn on_answer(&mut self, from: NodeId, call: Call, outcome: Outcome<Reply>, cx: &mut Cx<'_>) {
+        // The call may have timed out, or another copy of the request may have been answered.
+        let is_sent = |open: &OpenCall| open.details.sharing.is_none();
+        let Some(mut open) = self.calls.take_if(call, is_sent) else {
+            cx.note(Note::LateAnswer { call, by: from });
+            return;
+        };
+        let reply = match outcome {
+            Outcome::Ok(reply) => self.learn(&open, reply, cx),
+            Outcome::Fail(reason) => {
+                self.fail(open, reason, cx);
+                return;
+            }
+            other => {
+                self.end(open, other, cx);
+                return;
+            }
+        };
+        // If the user's devices share their tokens, a write ends only once the store knows of it.
+        match self.config.token_store {
+            Some(store) if open.is_write => {
+                open.cancel_timers(cx);
+                self.share(store, open, Some(reply), cx);
+            }
+            _ => self.end(open, Outcome::Ok(reply), cx),
+        }
+    }
+
     /// Rejects operations that the store would not accept.
     fn check(&self, operation: &Operation) -> Result<(), Reason> {
         let mut size = StoredSize::of(operation);
@@ -328,7 +306,7 @@ impl Client {
         let after = elsewhere_after.filter(|_| !open.is_write).or(self
             .config
             .retry_after
-            .filter(|_| !self.extensions.single_attempt));
+            .filter(|_| !self.config.single_attempt));
         after.map(|after| after + open.details.takes)
     }
 
@@ -339,7 +317,7 @@ impl Client {
         let key = match &message {
             _ if open.at.is_some() || open.details.needs_leader => None,
             Message::Read { key, .. } => Some(key),
-            Message::ReadLatest { key, .. } if self.extensions.forwarding => Some(key),
+            Message::ReadLatest { key, .. } if self.config.forwarding => Some(key),
             Message::ReadAfter(read) => Some(&read.key),
             Message::LongRead(long) => Some(&long.read.key),
             _ => None,
@@ -352,7 +330,7 @@ impl Client {
         open.details.to = open.at.or(follower).unwrap_or(reader.leader);
         let is_for_leader = open.at.is_none()
             && follower.is_none()
-            && (!self.extensions.forwarding || self.config.routing != Routing::Leader);
+            && (!self.config.forwarding || self.config.routing != Routing::Leader);
         // If the leader never changes, the request cannot reach a former leader, so no restriction
         // is needed.
         message.answered_by(if is_for_leader && self.config.seeks_leader {
@@ -400,7 +378,7 @@ impl Client {
         let was_sent = open.details.sharing.is_none();
         if was_sent && open.at.is_none() && self.asks_leader(open) {
             self.leave_leader(open.details.group, open.details.to);
-            self.must_look_up = self.extensions.asks_arbiters();
+            self.must_look_up = !self.config.arbiters.is_empty();
         }
     }
 
@@ -571,7 +549,7 @@ impl Client {
                 .iter()
                 .any(|it| it.replicas().any(|it| it == node))
         };
-        let is_forwarded = self.extensions.forwarding && at.is_none_or(is_replica);
+        let is_forwarded = self.config.forwarding && at.is_none_or(is_replica);
         match operation {
             Operation::Get { key } if (asks_leader || is_forwarded) && self.config.reads_latest => {
                 Message::ReadLatest { call, key }

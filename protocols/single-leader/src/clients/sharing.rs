@@ -26,7 +26,8 @@ use std::sync::Arc;
 use seedbed_sim::{NodeId, Outcome, Span, TimerHandle};
 
 use super::client::{Client, OpenCall};
-use crate::types::{Cx, Message, Note, ShareTokens, Timer, Tokens};
+use crate::node::Cx;
+use crate::types::{Message, Note, ShareTokens, Timer, Tokens};
 use seedbed_base::kv::Reply;
 use seedbed_base::replication::log::Call;
 

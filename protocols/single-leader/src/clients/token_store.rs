@@ -7,16 +7,16 @@
 //! it never reports a position lower than theirs. In real systems, such a store is typically a
 //! cache next to the application or a row in its database, and its loss is rarely planned for.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Halt, NodeId};
 
-use crate::settings::{Extensions, Planted, TokenStoreConfig};
-use crate::types::{Cx, Handled, Handlers, Message, ShareTokens, Timer, Tokens};
+use crate::node::{Cx, Handled, Node};
+use crate::settings::{Planted, TokenStoreConfig};
+use crate::types::{Message, ShareTokens, Timer, Tokens};
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::replication::log::LogIndex;
+use seedbed_base::replication::node_role::NodeRole;
 
 /// A node that stores each user's tokens.
 #[derive(Clone, Debug)]
@@ -28,10 +28,10 @@ pub struct TokenStore {
     users: SortedMap<Bytes, Tokens>,
 }
 
-impl Handlers for TokenStore {
+impl NodeRole<Node> for TokenStore {
     type Config = TokenStoreConfig;
 
-    fn boot(config: &TokenStoreConfig, _: &Arc<Extensions>, cx: &mut Cx<'_>) -> Result<Self, Halt> {
+    fn boot(config: &TokenStoreConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let mut store = Self {
             config: config.clone(),
             floors: vec![None; config.groups.len()],
@@ -54,7 +54,7 @@ impl Handlers for TokenStore {
                 let (_, floor) = own.next().expect("only replicas are asked");
                 floor.get_or_insert(applied);
             }
-            Message::SoFar { .. } => {}
+            Message::SoFar { .. } | Message::Closed { .. } => {}
             other => unreachable!("{from} sends a store of tokens {other:?}"),
         }
         Ok(())

@@ -36,10 +36,11 @@
 use seedbed_sim::{LocalInstant, NodeId, Reason, TimerHandle};
 
 use super::voting::Candidacy;
+use crate::node::{Cx, Handled};
 use crate::replica::requests::call_of;
 use crate::replica::{Replica, Role};
 use crate::settings::Planted;
-use crate::types::{Cx, Handled, Message, Note, Timer};
+use crate::types::{Message, Note, Timer};
 use seedbed_base::replication::log::Epoch;
 
 pub use crate::settings::Switchover;

@@ -3,9 +3,10 @@
 
 use seedbed_sim::{Halt, NodeId};
 
+use crate::node::{Cx, Handled};
 use crate::reads::long_reads::CancelScope;
 use crate::replica::{Replica, Role};
-use crate::types::{Cx, Handled, Message, Note};
+use crate::types::{Message, Note};
 use crate::writes::follower::Follower;
 use seedbed_base::replication::log::{EntryId, Epoch};
 

@@ -9,9 +9,10 @@ use seedbed_sim::{Halt, LocalInstant, NodeId, Span, TimerHandle};
 use super::detector::Detector;
 use super::epoch_file::EpochFile;
 use super::handover::Handover;
+use crate::node::{Cx, random_span};
 use crate::replica::core::Core;
-use crate::settings::{Extensions, Part, Reads, ReplicaConfig};
-use crate::types::{Cx, Timer, random_span};
+use crate::settings::{Part, Reads, ReplicaConfig};
+use crate::types::Timer;
 use seedbed_base::replication::log::Epoch;
 
 /// The additional state of a replica in a group that elects its leader.
@@ -30,7 +31,7 @@ pub(crate) struct Member {
     heard_at: Option<LocalInstant>,
     /// The time at which the leader's connection closed, unless a leader has been heard from since.
     pub(crate) closed_at: Option<LocalInstant>,
-    /// See [`Extensions::restart_keeps_role`].
+    /// See [`restart_keeps_role`](crate::Settings::restart_keeps_role).
     pub(crate) awaits_demotion: bool,
     /// The time at which the member last confirmed that it follows its leader, or may have done so
     /// before a crash. This is used only with leader leases.
@@ -44,7 +45,7 @@ pub(crate) struct Member {
     /// last request.
     pub(crate) pre_votes: SortedSet<NodeId>,
     pub(crate) timer: Option<TimerHandle>,
-    /// See [`Extensions::election_spread_percent`].
+    /// See [`election_spread_percent`](crate::Settings::election_spread_percent).
     spread_percent: Option<u32>,
     /// The random addition to the timeout that is running.
     jitter: Span,
@@ -56,7 +57,6 @@ impl Member {
     pub(crate) fn boot(
         (peers, stands_first): (&Arc<[NodeId]>, bool),
         config: &ReplicaConfig,
-        extensions: &Extensions,
         cx: &mut Cx<'_>,
     ) -> Result<Self, Halt> {
         let epoch_file = EpochFile::open(cx.disk(), config.settings.planted)?;
@@ -68,7 +68,7 @@ impl Member {
         Ok(Self {
             peers: peers
                 .iter()
-                .chain(extensions.witnesses())
+                .chain(config.settings.witnesses())
                 .copied()
                 .collect(),
             closed_at: None,
@@ -88,7 +88,7 @@ impl Member {
             uses_pre_vote: config.settings.election.is_some_and(|it| it.pre_vote),
             pre_votes: SortedSet::new(),
             timer: None,
-            spread_percent: extensions.election_spread_percent,
+            spread_percent: config.settings.election_spread_percent,
             jitter: Span::ZERO,
         })
     }
@@ -195,16 +195,12 @@ impl Member {
 
 /// Initialises the member state at boot, or returns `None` if the replica is not configured as a
 /// member.
-pub(crate) fn member(
-    config: &ReplicaConfig,
-    extensions: &Extensions,
-    cx: &mut Cx<'_>,
-) -> Result<Option<Member>, Halt> {
+pub(crate) fn member(config: &ReplicaConfig, cx: &mut Cx<'_>) -> Result<Option<Member>, Halt> {
     match &config.part {
         Part::Member {
             peers,
             stands_first,
-        } => Member::boot((peers, *stands_first), config, extensions, cx).map(Some),
+        } => Member::boot((peers, *stands_first), config, cx).map(Some),
         _ => Ok(None),
     }
 }

@@ -11,7 +11,7 @@
 //! - A leader that removes itself no longer counts itself, and steps down when the change is
 //!   committed. Until then it may have to be elected again (§4.2.2).
 //!
-//! All members know the planned [changes](crate::Extensions::membership), so an entry holds only the
+//! All members know the planned [changes](crate::Settings::membership), so an entry holds only the
 //! number of changes made. In real systems it holds the members, and a removed one shuts down.
 
 use std::sync::Arc;
@@ -20,10 +20,11 @@ use bytes::Bytes;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{Disk, LocalInstant, NodeId};
 
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::replica::{Replica, Role};
 use crate::settings::Planted;
-use crate::types::{Cx, ExtraNote, Handled};
+use crate::types::Note;
 use seedbed_base::replication::log::LogIndex;
 use seedbed_base::replication::state::{self, VOTERS_KEY};
 use seedbed_storage::{Change, EngineError};
@@ -68,14 +69,15 @@ impl Voters {
 impl Core {
     /// Reads the voters again, after the log may have gained or lost a change.
     pub(crate) fn reload_voters(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
-        if self.extensions.membership.is_empty() {
+        if self.config.settings.membership.is_empty() {
             return Ok(());
         }
         let (value, since) = self.state.latest(disk, &mut self.log, VOTERS_KEY)?;
         let decode = |it: Bytes| u64::from_le_bytes(it[..].try_into().expect("eight bytes"));
         let changes = value.map_or(0, decode) as usize;
         let nodes = self
-            .extensions
+            .config
+            .settings
             .voters(&self.config.settings.replicas, changes);
         assert!(!nodes.is_empty(), "change {changes} removes the last voter");
         self.voters = Voters {
@@ -88,7 +90,7 @@ impl Core {
 
     /// Returns whether `node` is a voter, or was one before a change that may not be committed.
     pub(crate) fn is_electable(&self, node: NodeId) -> bool {
-        let last = self.extensions.membership[..self.voters.changes].last();
+        let last = self.config.settings.membership[..self.voters.changes].last();
         self.voters.contains(node)
             || last.is_some_and(|it| it.node == node && self.committed < self.voters.since)
     }
@@ -101,7 +103,7 @@ impl Replica {
             return Ok(());
         };
         let is_hasty = core.config.settings.planted == Planted::OverlapChangesOfVoters;
-        if core.extensions.membership.is_empty()
+        if core.config.settings.membership.is_empty()
             || !leader.knows_committed()
             || (core.committed < core.voters.since && !is_hasty)
         {
@@ -111,7 +113,13 @@ impl Replica {
             self.step_down(cx);
             return Ok(());
         }
-        let Some(change) = core.extensions.membership.get(core.voters.changes).copied() else {
+        let Some(change) = core
+            .config
+            .settings
+            .membership
+            .get(core.voters.changes)
+            .copied()
+        else {
             return Ok(());
         };
         let is_due = cx.clock().since(LocalInstant::ZERO) >= change.at;
@@ -132,10 +140,10 @@ impl Replica {
             "a change applies once it is logged"
         );
         leader.rounds.end_lease();
-        cx.note_extra(if change.votes {
-            ExtraNote::AddsVoter(change.node)
+        cx.note(if change.votes {
+            Note::AddsVoter(change.node)
         } else {
-            ExtraNote::RemovesVoter(change.node)
+            Note::RemovesVoter(change.node)
         });
         Ok(())
     }

@@ -95,11 +95,12 @@ use seedbed_ordered::SortedSet;
 use seedbed_sim::{NodeId, Span};
 
 use super::member::Member;
+use crate::node::{Cx, Handled};
 use crate::reads::waiting::WaitingReads;
 use crate::replica::core::Core;
 use crate::replica::{Replica, Role};
 use crate::settings::Planted;
-use crate::types::{Cx, Handled, Message, Note};
+use crate::types::{Message, Note};
 use crate::writes::leader::Leader;
 use seedbed_base::replication::log::{EntryId, Epoch, Framing};
 

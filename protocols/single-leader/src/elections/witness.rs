@@ -4,29 +4,29 @@
 //! witness survive the loss of one. It has no log, so it confirms no write, and votes for any candidate.
 //! An acknowledged write is safe only if it is on as many replicas as make a majority of all voters.
 
-use std::sync::Arc;
-
 use seedbed_sim::{Halt, LocalInstant, NodeId, Span};
 
 use super::epoch_file::EpochFile;
-use crate::settings::{ArbiterConfig, Extensions, Level};
-use crate::types::{Cx, Handled, Handlers, Message, Note};
+use crate::node::{Cx, Handled, Node};
+use crate::settings::{ArbiterConfig, Level};
+use crate::types::{Message, Note};
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::replication::log::LogIndex;
+use seedbed_base::replication::node_role::NodeRole;
 
 /// A voter without data. See the [module](self).
 #[derive(Clone, Debug)]
-pub(crate) struct Witness {
+pub struct Witness {
     epoch_file: EpochFile,
     /// How long after a leader's last message the witness grants no vote.
     timeout: Span,
     heard_at: Option<LocalInstant>,
 }
 
-impl Handlers for Witness {
+impl NodeRole<Node> for Witness {
     type Config = ArbiterConfig;
 
-    fn boot(config: &ArbiterConfig, _: &Arc<Extensions>, cx: &mut Cx<'_>) -> Result<Self, Halt> {
+    fn boot(config: &ArbiterConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         Ok(Self {
             epoch_file: EpochFile::open(cx.disk(), config.settings.planted)?,
             timeout: config.arbitration.timeout,
@@ -35,6 +35,9 @@ impl Handlers for Witness {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
+        if matches!(message, Message::Closed { .. }) {
+            return Ok(());
+        }
         let (Message::Heartbeat { epoch, .. }
         | Message::StillLeader { epoch, .. }
         | Message::PreVoteRequest { epoch, .. }

@@ -51,10 +51,11 @@ use bytes::Bytes;
 use seedbed_sim::{NodeId, Reason, Span};
 
 use super::open_reads::OpenRead;
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::replica::{Replica, Role};
 use crate::settings::Planted;
-use crate::types::{Cx, Handled, LongRead, Message, Note, Timer};
+use crate::types::{LongRead, Message, Note, Timer};
 use seedbed_base::replication::log::Call;
 
 pub use crate::settings::LongReads;

@@ -42,10 +42,11 @@ use seedbed_ordered::SortedMap;
 use seedbed_sim::{LocalInstant, NodeId, Reason, Span};
 
 use self::waiting::WAITING_READS_MAX;
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::replica::{Replica, Role};
 use crate::settings::ReplicaConfig;
-use crate::types::{Cx, ExtraMessage, Handled, Message};
+use crate::types::Message;
 use crate::writes::leader::Leader;
 use seedbed_base::replication::log::{Call, Epoch};
 
@@ -241,9 +242,9 @@ impl Leader {
                     client, call, key, ..
                 } = read;
                 let index = core.state.applied();
-                cx.send_extra(
+                cx.send(
                     follower,
-                    ExtraMessage::ReadIndex {
+                    Message::ReadIndex {
                         client,
                         call,
                         key,

@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use seedbed_sim::{LocalInstant, NodeId, Span, TimerHandle};
 
+use crate::node::{Cx, Handled};
 use crate::replica::{Replica, Role};
 use crate::settings::Planted;
-use crate::types::{Cx, Handled, Message, Note, ReadAfter, Timer};
+use crate::types::{Message, Note, ReadAfter, Timer};
 
 /// The maximum number of reads that can wait at one replica. Further reads immediately get a
 /// response saying that the replica is behind.

@@ -11,11 +11,10 @@ use super::forwarding::Forwarding;
 use super::volatile::{Saves, discard_unsaved};
 use crate::elections::parking::{PARKED_MAX, Parking, parked_write};
 use crate::elections::voters::Voters;
+use crate::node::{Cx, Handled};
 use crate::reads::open_reads::OpenReads;
-use crate::settings::{
-    Acknowledgement, Extensions, Level, Part, Planted, ReplicaConfig, Rewound, Wait,
-};
-use crate::types::{Cx, Handled, Message, Note, unwrapped};
+use crate::settings::{Acknowledgement, Level, Part, Planted, ReplicaConfig, Rewound, Wait};
+use crate::types::{Message, Note, unwrapped};
 use seedbed_base::replication::log::{self, Call, Entry, LogIndex, Proposal, ReplicatedLog};
 use seedbed_base::replication::state::State;
 use seedbed_storage::{Change, EngineError};
@@ -25,7 +24,6 @@ use seedbed_storage::{Change, EngineError};
 pub(crate) struct Core {
     pub(crate) node: NodeId,
     pub(crate) config: ReplicaConfig,
-    pub(crate) extensions: Arc<Extensions>,
     pub(crate) log: ReplicatedLog,
     pub(crate) state: State,
     /// The position up to which all entries are known to be acknowledged. Members apply no entries
@@ -57,20 +55,17 @@ pub(crate) struct Core {
 
 impl Core {
     /// Opens the log and the engine, and applies the log entries that the engine lacks.
-    pub(crate) fn recover(
-        config: &ReplicaConfig,
-        extensions: &Arc<Extensions>,
-        cx: &mut Cx<'_>,
-    ) -> Result<Self, Halt> {
+    pub(crate) fn recover(config: &ReplicaConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let files = config.settings.retention.segment_bytes();
         let (mut log, found) = ReplicatedLog::open_in_files(cx.disk(), files)?;
         if found.torn_bytes > 0 {
             let bytes = found.torn_bytes;
             cx.note(Note::DroppedTornTail { bytes });
         }
-        let saves = extensions
+        let saves = config
+            .settings
             .volatile_log
-            .then(|| discard_unsaved(extensions, &mut log, cx).map(Box::new))
+            .then(|| discard_unsaved(&config.settings, &mut log, cx).map(Box::new))
             .transpose()?;
         let mut state = open_state(config, cx.disk(), &mut log)?;
         let lacked = log.durable().since(state.applied());
@@ -83,7 +78,7 @@ impl Core {
         // A deliberately delayed follower cannot know when its entries arrived.
         let is_late = is_follower && config.settings.apply.delay > Span::ZERO;
         let waits = owes_replay
-            || is_member && !extensions.apply_on_receipt
+            || is_member && !config.settings.apply_on_receipt
             || is_late && config.settings.planted != Planted::ForgetDelay;
         if !waits {
             let durable = log.durable();
@@ -94,7 +89,7 @@ impl Core {
             last: log.durable(),
             replayed,
         });
-        let committed = if extensions.apply_on_receipt {
+        let committed = if config.settings.apply_on_receipt {
             LogIndex::ZERO
         } else {
             state.applied()
@@ -106,7 +101,6 @@ impl Core {
         let mut core = Self {
             node: cx.node(),
             config: config.clone(),
-            extensions: Arc::clone(extensions),
             recovered_to: if is_member {
                 log.durable()
             } else {
@@ -122,7 +116,7 @@ impl Core {
             copies_taken: 0,
             parking: parking.map(Box::new),
             long_reads: OpenReads::default(),
-            voters: Voters::all(&[&config.settings.replicas, extensions.witnesses()].concat()),
+            voters: Voters::all(&[&config.settings.replicas, config.settings.witnesses()].concat()),
             forwarding: Forwarding::default(),
             saves,
             has_followed: false,
@@ -144,7 +138,7 @@ impl Core {
     /// Returns whether this replica applies only committed entries when it follows. Members do so
     /// by default, because the next leader may roll back the others.
     fn waits_for_commit(&self) -> bool {
-        self.is_member() && !self.extensions.apply_on_receipt
+        self.is_member() && !self.config.settings.apply_on_receipt
     }
 
     /// Returns whether clients wait for followers that apply a write only after it is committed.

@@ -13,13 +13,15 @@
 //! out. A request that is forwarded to a former leader is lost.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use seedbed_ordered::SortedMap;
-use seedbed_sim::{LocalInstant, NodeId};
+use seedbed_sim::{LocalInstant, NodeId, Span};
 
 use super::{Replica, Role};
 use crate::elections::handover::KEPT_MAX;
-use crate::types::{Cx, ExtraMessage, Handled, Message};
+use crate::node::{Cx, Handled};
+use crate::types::{AnsweredBy, Message, ReadAfter};
 
 /// The requests that are passing through a replica.
 #[derive(Clone, Debug, Default)]
@@ -44,7 +46,7 @@ impl Forwarding {
     /// Sends a response along the path by which the client's request came.
     pub(crate) fn respond(&self, client: NodeId, response: Message, cx: &mut Cx<'_>) {
         match self.proxy(client) {
-            Some(follower) => cx.send_extra(follower, ExtraMessage::Relay(client, response)),
+            Some(follower) => cx.send(follower, Message::Relay(client, response.into())),
             None => cx.send(client, response),
         }
     }
@@ -53,7 +55,7 @@ impl Forwarding {
 impl Replica {
     /// Forwards or holds a request that needs the leader, and returns whether it did.
     pub(crate) fn forwards(&mut self, client: NodeId, request: &Message, cx: &mut Cx<'_>) -> bool {
-        if !self.core.extensions.forwarding
+        if !self.core.config.settings.forwarding
             || !matches!(
                 request,
                 Message::Write(_) | Message::Create(_) | Message::ReadLatest { .. }
@@ -63,9 +65,9 @@ impl Replica {
         }
         match &self.role {
             Role::Leader(leader) if leader.knows_committed() => return false,
-            Role::Follower(follower) => cx.send_extra(
+            Role::Follower(follower) => cx.send(
                 follower.leader(),
-                ExtraMessage::Forward(client, request.clone()),
+                Message::Forward(client, request.clone().into()),
             ),
             Role::Leader(_) | Role::Candidate { .. } | Role::NoLeader { .. } => {
                 let held = &mut self.core.forwarding.held;
@@ -78,18 +80,39 @@ impl Replica {
         true
     }
 
-    /// Handles a request that `follower` has forwarded.
-    pub(crate) fn on_forward(
+    /// Handles a message that another replica has sent on behalf of a client.
+    pub(crate) fn on_forwarding_message(
         &mut self,
-        follower: NodeId,
-        (client, request): (NodeId, Message),
+        from: NodeId,
+        message: Message,
         cx: &mut Cx<'_>,
     ) -> Handled {
-        if !matches!(self.role, Role::Leader(_)) {
-            return Ok(());
+        match message {
+            Message::Forward(client, request) if matches!(self.role, Role::Leader(_)) => {
+                self.core.forwarding.proxies.insert(client, from);
+                self.on_client_message(client, *request, cx)?;
+            }
+            // The follower has not heard of the change of leader yet.
+            Message::Forward(..) => {}
+            Message::Relay(client, response) => cx.send(client, Message::Relayed(from, response)),
+            Message::ReadIndex {
+                client,
+                call,
+                key,
+                index,
+            } => {
+                let read = ReadAfter {
+                    call,
+                    key,
+                    position: index,
+                    patience: self.core.config.settings.client_timeout,
+                    answered_by: AnsweredBy::Anybody,
+                };
+                self.on_read_after(client, Arc::new(read), Span::ZERO, cx)?;
+            }
+            other => unreachable!("{other:?} is no part of forwarding"),
         }
-        self.core.forwarding.proxies.insert(client, follower);
-        self.on_client_message(client, request, cx)
+        Ok(())
     }
 
     /// Handles the held requests if there is a leader by now.

@@ -10,21 +10,17 @@ mod forwarding;
 pub(crate) mod requests;
 mod volatile;
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use seedbed_ordered::SortedSet;
-use seedbed_sim::{Disk, Halt, NodeId, Span, SyncTicket};
+use seedbed_sim::{Disk, Halt, NodeId, SyncTicket};
 
 use self::core::Core;
 use self::files::{finish_copy, wipe};
 use crate::elections::member::{self, Member};
+use crate::node::{Cx, Handled, Node};
 use crate::reads::waiting::WaitingReads;
-use crate::settings::{Extensions, Part, ReplicaConfig};
-use crate::types::{
-    AnsweredBy, Cx, ExtraMessage, ExtraTimer, Handled, Handlers, Message, ReadAfter, Timer,
-    unwrapped,
-};
+use crate::settings::{Part, ReplicaConfig};
+use crate::types::{Message, Timer, unwrapped};
 use crate::writes::follower::Follower;
 use crate::writes::leader::Leader;
 use seedbed_base::inspect::{
@@ -33,6 +29,7 @@ use seedbed_base::inspect::{
 };
 use seedbed_base::kv::Content;
 use seedbed_base::replication::log;
+use seedbed_base::replication::node_role::NodeRole;
 use seedbed_storage::Milestones;
 
 /// The number of heartbeats by which the injected bug
@@ -70,26 +67,22 @@ pub(super) enum Role {
     },
 }
 
-impl Handlers for Replica {
+impl NodeRole<Node> for Replica {
     type Config = ReplicaConfig;
 
-    fn boot(
-        config: &ReplicaConfig,
-        extensions: &Arc<Extensions>,
-        cx: &mut Cx<'_>,
-    ) -> Result<Self, Halt> {
+    fn boot(config: &ReplicaConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         finish_copy(config, cx.disk())?;
-        if let Some(mut member) = member::member(config, extensions, cx)? {
+        if let Some(mut member) = member::member(config, cx)? {
             if member.epoch_file.rebuilds() {
                 wipe(cx.disk(), log::is_file_of_log)?;
             }
-            let core = Core::recover(config, extensions, cx)?;
+            let core = Core::recover(config, cx)?;
             if member.epoch_file.rebuilds() {
                 member.epoch_file.set_rebuilds(cx.disk(), false)?;
             }
             return Ok(Self::boot_member(core, member, cx));
         }
-        let mut core = Core::recover(config, extensions, cx)?;
+        let mut core = Core::recover(config, cx)?;
         let role = match &config.part {
             Part::Leader { followers } => Role::Leader(Leader::boot(&core, followers, cx)),
             Part::Follower { leader } => {
@@ -124,89 +117,6 @@ impl Handlers for Replica {
 
     fn on_timer(&mut self, timer: Timer, cx: &mut Cx<'_>) -> Handled {
         self.on_timer_due(timer, cx)?;
-        self.serve_deferred(cx)
-    }
-
-    fn on_extra_message(
-        &mut self,
-        from: NodeId,
-        message: ExtraMessage,
-        cx: &mut Cx<'_>,
-    ) -> Handled {
-        match (message, &mut self.role) {
-            (ExtraMessage::Closed { .. }, Role::Leader(leader)) => {
-                leader.on_closed(&mut self.core, from, cx)?;
-            }
-            (ExtraMessage::Renewed(sent_at), Role::Leader(leader)) => leader.on_renewed(sent_at),
-            (ExtraMessage::InSyncOk(roster), Role::Leader(leader)) => {
-                leader.on_standbys_recorded(&mut self.core, &roster, cx)?;
-            }
-            (ExtraMessage::Closed { .. }, Role::Follower(follower)) => {
-                if let Some(member) = self.member.as_mut().filter(|_| follower.leader() == from) {
-                    member.closed_at.get_or_insert(cx.clock());
-                }
-            }
-            (
-                ExtraMessage::Closed { .. } | ExtraMessage::Renewed(_) | ExtraMessage::InSyncOk(_),
-                _,
-            ) => {}
-            (ExtraMessage::Forward(client, request), _) => {
-                self.on_forward(from, (client, request), cx)?;
-            }
-            (ExtraMessage::Relay(client, response), _) => {
-                cx.send_extra(client, ExtraMessage::Relayed(from, response));
-            }
-            (
-                ExtraMessage::ReadIndex {
-                    client,
-                    call,
-                    key,
-                    index,
-                },
-                _,
-            ) => {
-                let read = ReadAfter {
-                    call,
-                    key,
-                    position: index,
-                    patience: self.core.config.settings.client_timeout,
-                    answered_by: AnsweredBy::Anybody,
-                };
-                self.on_read_after(client, Arc::new(read), Span::ZERO, cx)?;
-            }
-            (ExtraMessage::Ping(pinged_in), role) => {
-                let (epoch, leads) = (self.core.config.epoch, matches!(role, Role::Leader(_)));
-                let leads = leads || pinged_in > epoch && self.awaits_demotion();
-                cx.send_extra(
-                    from,
-                    ExtraMessage::Pong {
-                        pinged_in,
-                        epoch,
-                        leads,
-                    },
-                );
-            }
-            (other, _) => unreachable!("{from} sends a replica {other:?}"),
-        }
-        self.serve_deferred(cx)
-    }
-
-    fn on_extra_timer(&mut self, timer: ExtraTimer, cx: &mut Cx<'_>) -> Handled {
-        let current = self.core.config.epoch;
-        match (timer, &mut self.role) {
-            (ExtraTimer::Save, _) => self.core.on_save_due(cx)?,
-            (ExtraTimer::Report(epoch), _) if epoch == current => self.on_report_due(cx),
-            (ExtraTimer::Lease(epoch), _) if epoch == current => self.on_lease_due(cx),
-            (ExtraTimer::FollowerSilent(epoch), Role::Leader(leader)) if epoch == current => {
-                leader.on_follower_silent(&mut self.core, cx)?;
-                self.step_down_if_alone(cx);
-            }
-            (ExtraTimer::Backlog(epoch), Role::Leader(leader)) if epoch == current => {
-                leader.on_backlog_applied(&mut self.core, cx)?;
-            }
-            // The replica no longer leads in the timer's epoch.
-            _ => {}
-        }
         self.serve_deferred(cx)
     }
 
@@ -382,23 +292,42 @@ impl Replica {
             Message::Depose { .. } | Message::Appoint { .. } => {
                 self.on_arbiter_message(from, message, cx)
             }
-            Message::Alive { .. }
-            | Message::AliveAt { .. }
-            | Message::LogEnd { .. }
-            | Message::Resign { .. }
-            | Message::WriteOk { .. }
-            | Message::ReadOk { .. }
-            | Message::Refused { .. }
-            | Message::Redirect { .. }
-            | Message::Behind { .. }
-            | Message::SoFar { .. }
-            | Message::ShareTokens(_)
-            | Message::TokensShared { .. } => unreachable!("{from} sends a replica {message:?}"),
+            Message::Ping(_) | Message::Renewed(_) | Message::InSyncOk(_) => {
+                self.on_arbiter_check(from, message, cx)
+            }
+            Message::Forward(..) | Message::Relay(..) | Message::ReadIndex { .. } => {
+                self.on_forwarding_message(from, message, cx)
+            }
+            Message::Closed { .. } => self.on_closed(from, cx),
+            other => unreachable!("{from} sends a replica {other:?}"),
         }
+    }
+
+    /// Handles the notice that another replica's process is not running.
+    fn on_closed(&mut self, from: NodeId, cx: &mut Cx<'_>) -> Handled {
+        match (&mut self.role, &mut self.member) {
+            (Role::Leader(leader), _) => leader.on_closed(&mut self.core, from, cx)?,
+            (Role::Follower(follower), Some(member)) if follower.leader() == from => {
+                member.closed_at.get_or_insert(cx.clock());
+            }
+            _ => {}
+        }
+        Ok(())
     }
 
     fn on_timer_due(&mut self, timer: Timer, cx: &mut Cx<'_>) -> Handled {
         match (&mut self.role, timer) {
+            // The replica no longer leads in the timer's epoch.
+            (
+                _,
+                Timer::Report(epoch)
+                | Timer::Lease(epoch)
+                | Timer::FollowerSilent(epoch)
+                | Timer::Backlog(epoch),
+            ) if epoch != self.core.config.epoch => {}
+            (_, Timer::Report(_)) => self.on_report_due(cx),
+            (_, Timer::Lease(_)) => self.on_lease_due(cx),
+            (_, Timer::Save) => self.core.on_save_due(cx)?,
             (_, Timer::Election) => return self.on_election_due(cx),
             (_, Timer::Switchover(to)) => return self.on_switchover(to, cx),
             (_, Timer::GiveUpHandover) => return self.on_give_up_handover(cx),
@@ -413,8 +342,15 @@ impl Replica {
             (Role::Follower(follower), Timer::Apply) => {
                 follower.on_apply_due(&mut self.core, cx)?;
             }
+            (Role::Leader(leader), Timer::FollowerSilent(_)) => {
+                leader.on_follower_silent(&mut self.core, cx)?;
+                self.step_down_if_alone(cx);
+            }
+            (Role::Leader(leader), Timer::Backlog(_)) => {
+                leader.on_backlog_applied(&mut self.core, cx)?;
+            }
             // The timer was set while the replica had another role.
-            (_, Timer::Apply) => {}
+            (_, Timer::Apply | Timer::FollowerSilent(_) | Timer::Backlog(_)) => {}
             (Role::Leader(leader), Timer::FallBack) => {
                 leader.on_fall_back(&mut self.core, cx)?;
             }

@@ -6,7 +6,8 @@ use bytes::Bytes;
 use seedbed_sim::{NodeId, Reason, Span};
 
 use super::{Replica, Role};
-use crate::types::{Cx, Handled, Message, Note};
+use crate::node::{Cx, Handled};
+use crate::types::{Message, Note};
 use seedbed_base::replication::log::{Call, LogIndex, Proposal};
 
 /// Returns the call identifier if the message is a request that a replica may hold or redirect to

@@ -9,8 +9,9 @@ use seedbed_sim::Halt;
 
 use super::core::Core;
 use super::files::wipe;
-use crate::settings::Extensions;
-use crate::types::{Cx, ExtraNote, ExtraTimer, Handled, first_period};
+use crate::node::{Cx, Handled, first_period};
+use crate::settings::Settings;
+use crate::types::{Note, Timer};
 use seedbed_base::replication::log::{Epoch, LogIndex, ReplicatedLog, is_file_of_log};
 use seedbed_storage::frame::{FileKind, FrameLog, OnCorruption};
 
@@ -31,7 +32,7 @@ pub(crate) struct Saves {
 
 /// Discards the engine and the unsaved entries at boot.
 pub(crate) fn discard_unsaved(
-    extensions: &Extensions,
+    settings: &Settings,
     log: &mut ReplicatedLog,
     cx: &mut Cx<'_>,
 ) -> Result<Saves, Halt> {
@@ -53,14 +54,14 @@ pub(crate) fn discard_unsaved(
         &mut read,
     )?;
     let lost = log.written().since(saved);
-    if lost > 0 && !(extensions.kills_keep_log && cx.disk().machine_survived()) {
+    if lost > 0 && !(settings.kills_keep_log && cx.disk().machine_survived()) {
         wipe(cx.disk(), is_file_of_log)?;
         log.truncate(cx.disk(), saved)?;
-        cx.note_extra(ExtraNote::LostUnsaved(lost));
+        cx.note(Note::LostUnsaved(lost));
     }
-    if let Some(period) = extensions.save_every {
-        let first = first_period(extensions, period, cx);
-        cx.set_extra_timer(first, ExtraTimer::Save);
+    if let Some(period) = settings.save_every {
+        let first = first_period(settings, period, cx);
+        cx.set_timer(first, Timer::Save);
     }
     Ok(Saves { file, saved })
 }
@@ -70,11 +71,11 @@ impl Core {
         let (saves, period) = self
             .saves
             .as_mut()
-            .zip(self.extensions.save_every)
+            .zip(self.config.settings.save_every)
             .expect("the log is saved");
-        cx.set_extra_timer(period, ExtraTimer::Save);
+        cx.set_timer(period, Timer::Save);
         let durable = self.log.durable();
-        if durable.since(saves.saved) < self.extensions.save_entries.map_or(0, u64::from) {
+        if durable.since(saves.saved) < self.config.settings.save_entries.map_or(0, u64::from) {
             return Ok(());
         }
         saves.saved = durable;

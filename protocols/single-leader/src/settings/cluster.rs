@@ -1,4 +1,4 @@
-//! The settings of a whole cluster.
+//! Derives each node's configuration from the settings of its group.
 
 use std::sync::Arc;
 
@@ -10,136 +10,9 @@ use super::config::{
     ArbiterConfig, ClientConfig, Config, Group, OutsideStoreConfig, Part, ReplicaConfig,
     TokenStoreConfig,
 };
-use super::options::{
-    Apply, Arbitration, Cascade, Election, Outside, Reads, Retention, Rewound, Routing, Setup,
-    Switchover, Upstream,
-};
-use super::planted::Planted;
-use seedbed_base::replication::log::{Epoch, Limit};
+use super::declarations::Settings;
+use super::options::{Cascade, Reads, Routing};
 use seedbed_storage::EngineSetup;
-
-/// The settings of a whole cluster, from which each node's [`Config`] is derived.
-///
-/// ```
-/// # use seedbed_single_leader::{Routing, Settings};
-/// # use seedbed_storage::EngineKind;
-/// use seedbed_sim::{NodeId, Span};
-///
-/// let mut settings = Settings::new(3);
-/// settings.heartbeat = Span::from_millis(100);
-/// let mut configs: Vec<_> = (0..3).map(|n| settings.replica(NodeId(n), EngineKind::Log)).collect();
-/// configs.push(settings.client(Routing::StickyFollower, 7));
-/// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
-    /// The nodes that run replicas. Default: the first nodes of the simulation.
-    pub replicas: Vec<NodeId>,
-    /// The replica that accepts writes, or the initial leader if the replicas elect their leader.
-    /// Default: the first replica.
-    pub leader: NodeId,
-    /// The epoch recorded in entries and messages. A fixed leader has only one epoch, so increase
-    /// this value when manually making another replica the leader. Default: 1.
-    pub epoch: Epoch,
-    /// The interval at which the leader reports the end of its log to a follower when it has
-    /// nothing else to send. Default: 50 ms.
-    pub heartbeat: Span,
-    /// The election settings, or `None` if the replicas do not elect their leader. Default: `None`.
-    pub election: Option<Election>,
-    /// The settings of the external arbiter that appoints leaders, or `None` if there is no
-    /// arbiter. Default: `None`.
-    pub arbitration: Option<Arbitration>,
-    /// The phi accrual threshold for suspecting a leader, from 1 to [`PHI_MAX`](crate::PHI_MAX). It
-    /// applies only if the leader can change. When it is set, a leader is suspected only if the
-    /// probability of so long a silence is also at most 1 in 10^phi. With `None`, only the length
-    /// of the silence counts. Default: `None`.
-    pub phi: Option<u32>,
-    /// The planned transfers of leadership, if the leader can change. Default: none.
-    pub switchovers: Vec<Switchover>,
-    /// The replicas that must not become leader. They still vote, confirm writes and serve reads.
-    /// Default: none.
-    pub never_lead: Vec<NodeId>,
-    /// The condition under which the leader acknowledges a write. Default: the write is durable on
-    /// the leader.
-    pub acknowledgement: Acknowledgement,
-    /// The way in which an elected leader serves reads. Default: from its local state.
-    pub reads: Reads,
-    /// The time that a client waits for a response. Default: 1 s.
-    pub client_timeout: Span,
-    /// The interval at which a client resends a call until it times out, or `None` to send each
-    /// call only once. Default: `None`.
-    pub retry_after: Option<Span>,
-    /// The time that a follower waits before repeating a request for missing entries. Default: 500
-    /// ms.
-    pub ask_again_after: Span,
-    /// The maximum amount of unacknowledged data that the leader ships to one follower. Default:
-    /// 4,096 entries, 1 MiB.
-    pub window: Limit,
-    /// The maximum amount of data in one message. Default: 512 entries, 64 KiB.
-    pub batch: Limit,
-    /// The number of applied entries after which a replica makes its engine durable. Default:
-    /// 1,024.
-    pub checkpoint_every: u64,
-    /// Whether each value is stored with the position that its writer had seen in each group's log.
-    /// Clients that read the value then wait for those positions in other groups. This setting must
-    /// be the same in all groups of a cluster. Default: `false`.
-    pub dependencies: bool,
-    /// The policy for when followers apply durable log entries. Default: immediately.
-    pub apply: Apply,
-    /// The policy for how much of their logs replicas retain. Default: everything.
-    pub retention: Retention,
-    /// The method for initialising a replica that cannot catch up from the log. Default: a
-    /// consistent copy.
-    pub setup: Setup,
-    /// The followers that follow other followers, if the leader is fixed. Default: none.
-    pub upstreams: Vec<Upstream>,
-    /// The policy for writes that a replica has but its new leader does not. Default: they are
-    /// discarded.
-    pub rewound: Rewound,
-    /// The external store that the leader writes to. Default: none.
-    pub outside: Option<Outside>,
-    /// A deliberately planted bug, for tests only.
-    #[doc(hidden)]
-    pub planted: Planted,
-}
-
-impl Default for Settings {
-    /// Returns the settings for a single replica on the first node.
-    fn default() -> Self {
-        Self {
-            replicas: vec![NodeId(0)],
-            leader: NodeId(0),
-            epoch: Epoch(1),
-            heartbeat: Span::from_millis(50),
-            election: None,
-            arbitration: None,
-            phi: None,
-            switchovers: Vec::new(),
-            never_lead: Vec::new(),
-            acknowledgement: Acknowledgement::default(),
-            reads: Reads::default(),
-            client_timeout: Span::from_secs(1),
-            retry_after: None,
-            ask_again_after: Span::from_millis(500),
-            window: Limit {
-                entries: 4096,
-                bytes: 1 << 20,
-            },
-            batch: Limit {
-                entries: 512,
-                bytes: 64 << 10,
-            },
-            checkpoint_every: 1024,
-            dependencies: false,
-            apply: Apply::default(),
-            retention: Retention::default(),
-            setup: Setup::default(),
-            upstreams: Vec::new(),
-            rewound: Rewound::default(),
-            outside: None,
-            planted: Planted::Nothing,
-        }
-    }
-}
 
 impl Settings {
     /// Returns the default settings for replicas on the first `replicas` nodes of the simulation.
@@ -216,7 +89,12 @@ impl Settings {
     /// # Panics
     /// Panics if no arbiter is configured.
     pub fn arbiter(&self) -> Config {
-        Config::Arbiter(ArbiterConfig {
+        let role = match (self.arbiter_quorum, self.arbiters_vote) {
+            (Some(_), _) => Config::PanelArbiter,
+            (None, true) => Config::Witness,
+            (None, false) => Config::Arbiter,
+        };
+        role(ArbiterConfig {
             settings: Arc::new(self.clone()),
             arbitration: self.arbitration.expect("an arbiter decides who leads"),
             replicas: self.in_order(),
@@ -305,8 +183,38 @@ impl Settings {
             retry_after: self
                 .retry_after
                 .or(failover_after.map(|it| Span::from_nanos(it.as_nanos() / 2))),
+            forwarding: self.forwarding,
+            single_attempt: self.single_attempt,
+            arbiters: if self.single_attempt && self.arbiter_quorum.is_some() {
+                self.arbiters.clone()
+            } else {
+                Vec::new()
+            },
+            may_duplicate: self.may_duplicate,
             planted: self.planted,
         }
+    }
+
+    /// Returns the voters without data.
+    pub(crate) fn witnesses(&self) -> &[NodeId] {
+        if self.arbiters_vote {
+            &self.arbiters
+        } else {
+            &[]
+        }
+    }
+
+    /// Returns those of `replicas` that vote after the first `changes` changes of membership.
+    pub fn voters(&self, replicas: &[NodeId], changes: usize) -> Vec<NodeId> {
+        let (made, planned) = self.membership.split_at(changes);
+        let votes = |node: &NodeId| match made.iter().rfind(|it| it.node == *node) {
+            Some(last) => last.votes,
+            None => planned
+                .iter()
+                .find(|it| it.node == *node)
+                .is_none_or(|next| !next.votes),
+        };
+        replicas.iter().copied().filter(votes).collect()
     }
 
     /// Returns all replicas, starting with the initial leader.

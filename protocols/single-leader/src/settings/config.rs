@@ -6,7 +6,7 @@ use bytes::Bytes;
 use seedbed_sim::{NodeId, Span};
 
 use super::acknowledgement::Acknowledgement;
-use super::cluster::Settings;
+use super::declarations::Settings;
 use super::options::{Arbitration, Cascade, Routing};
 use super::planted::Planted;
 use seedbed_base::replication::log::Epoch;
@@ -19,6 +19,10 @@ pub enum Config {
     Replica(ReplicaConfig),
     /// The node is the arbiter, which appoints leaders.
     Arbiter(ArbiterConfig),
+    /// The node is one of several arbiters that need a quorum.
+    PanelArbiter(ArbiterConfig),
+    /// The node is an arbiter that only votes.
+    Witness(ArbiterConfig),
     /// The node is a client.
     Client(ClientConfig),
     /// The node is a token store.
@@ -100,7 +104,6 @@ pub struct TokenStoreConfig {
     /// The time that the store waits for leaders to respond before repeating its request.
     pub ask_again_after: Span,
     /// A deliberately planted bug, for tests only.
-    #[doc(hidden)]
     pub planted: Planted,
 }
 
@@ -110,7 +113,6 @@ pub struct OutsideStoreConfig {
     /// Whether the store rejects writes from former leaders.
     pub fencing: bool,
     /// A deliberately planted bug, for tests only.
-    #[doc(hidden)]
     pub planted: Planted,
 }
 
@@ -156,8 +158,15 @@ pub struct ClientConfig {
     pub timeout: Span,
     /// See [`Settings::retry_after`](crate::Settings::retry_after).
     pub retry_after: Option<Span>,
+    /// See [`Settings::forwarding`].
+    pub forwarding: bool,
+    /// See [`Settings::single_attempt`].
+    pub single_attempt: bool,
+    /// The arbiters that the client asks for the leader, if it asks any.
+    pub arbiters: Vec<NodeId>,
+    /// See [`Settings::may_duplicate`].
+    pub may_duplicate: bool,
     /// A deliberately planted bug, for tests only.
-    #[doc(hidden)]
     pub planted: Planted,
 }
 

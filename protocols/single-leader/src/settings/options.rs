@@ -402,3 +402,15 @@ const HEARTBEATS_OF_SILENCE: u64 = 4;
 pub(crate) fn silence_max(heartbeat: Span) -> Span {
     heartbeat.saturating_mul(HEARTBEATS_OF_SILENCE)
 }
+
+/// The planned addition or removal of one voter. A replica whose first change is an addition starts
+/// without a vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct VoterChange {
+    /// The earliest time of the change, measured from the start of the run on the leader's clock.
+    pub at: Span,
+    /// The replica that gains or loses its vote.
+    pub node: NodeId,
+    /// Whether the replica votes after the change.
+    pub votes: bool,
+}

@@ -377,5 +377,6 @@ pub(super) fn described(message: &Message) -> String {
         Message::StillFollower { epoch, round } => {
             format!("still-follower {round} (epoch {epoch})")
         }
+        other => format!("{other:?}"),
     }
 }

@@ -1,21 +1,21 @@
-//! The messages that nodes exchange and the timers that they set.
-
-mod sizes;
+//! The messages that nodes exchange, with their names and their sizes on the wire.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_sim::{LocalInstant, NodeId, Reason, Span};
+use seedbed_sim::{LocalInstant, NodeId, Payload, Reason, Span};
 
 use super::condition::is_conditional;
+use super::roster::Roster;
 use super::tokens::Tokens;
 use crate::settings::Level;
 use seedbed_base::replication::log::{Call, Entries, EntryId, Epoch, LogIndex, Proposal};
-use seedbed_base::replication::vocabulary::kinds;
+use seedbed_base::replication::vocabulary::{CALL_BYTES, ENVELOPE_BYTES, kinds, value_bytes};
 use seedbed_storage::{Change, Row};
 
-/// A message of the single-leader protocol.
+/// A message of the single-leader protocol. Digests depend on the order of the variants, so a new
+/// one goes at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
     /// A client's write request to the leader, which responds once the write is durable.
@@ -307,6 +307,76 @@ pub enum Message {
         /// acknowledged.
         acknowledged: LogIndex,
     },
+    /// A machine's notice that its replica is not running.
+    Closed {
+        /// The call that could not be delivered, if the notice responds to one.
+        refused: Option<Call>,
+    },
+    /// The given client's request, which a follower passes on to the leader.
+    Forward(NodeId, Box<Message>),
+    /// The leader's response to a forwarded write, for the follower to pass on to the given client.
+    Relay(NodeId, Box<Message>),
+    /// The given leader's response, which a follower passes on to the client.
+    Relayed(NodeId, Box<Message>),
+    /// The leader's response to a forwarded read.
+    ReadIndex {
+        /// The client that is waiting.
+        client: NodeId,
+        /// The client's call.
+        call: Call,
+        /// The key to read.
+        key: Bytes,
+        /// The entry that the follower must apply before it answers.
+        index: LogIndex,
+    },
+    /// A leader's report to the arbiter, which also renews its lease.
+    Renew {
+        /// The leader's epoch.
+        epoch: Epoch,
+        /// The last acknowledged entry.
+        acknowledged: LogIndex,
+        /// The time on the leader's clock.
+        sent_at: LocalInstant,
+    },
+    /// The arbiter's confirmation of the renewal that was sent at the given time.
+    Renewed(LocalInstant),
+    /// A replica's notice to the arbiters that it has just started.
+    Started,
+    /// An arbiter's check of a replica, with the epoch of the leader that the arbiter knows.
+    Ping(Epoch),
+    /// A replica's response to a ping.
+    Pong {
+        /// The epoch in the ping.
+        pinged_in: Epoch,
+        /// The latest epoch that the replica knows.
+        epoch: Epoch,
+        /// Whether the replica accepts writes.
+        leads: bool,
+    },
+    /// An arbiter's announcement to the others of the latest epoch with a leader, and that leader.
+    Hello(Epoch, NodeId),
+    /// An arbiter's question whether the others also find the leader of an epoch silent.
+    Suspect(Epoch),
+    /// An arbiter's confirmation that the leader of an epoch is silent.
+    SuspectOk(Epoch),
+    /// An arbiter's request for the others' permission to appoint a leader.
+    Nominate {
+        /// The epoch of the new leader.
+        epoch: Epoch,
+        /// The epoch of the leader that the sender knows.
+        after: Epoch,
+    },
+    /// A client's request to an arbiter for the leader, on behalf of a call.
+    FindLeader(Call),
+    /// An arbiter's response to `FindLeader`.
+    LeaderIs(Call, NodeId),
+    /// A leader's proposal of its in-sync followers.
+    InSync(Roster),
+    /// The arbiter's confirmation that it has recorded a proposal.
+    InSyncOk(Roster),
+    /// A replica's response to `Depose` after it has had no leader for the given time. It holds the
+    /// usual response.
+    Disconnected(Span, Box<Message>),
 }
 
 /// The replicas that may serve a read, in a cluster whose leader can change.
@@ -469,63 +539,97 @@ kinds! {
     "pre-vote-request" => Self::PreVoteRequest { .. },
     "pre-vote" => Self::PreVote { .. },
     "compare-and-set" => Self::Write(_),
+    "closed" => Self::Closed { .. },
+    "forward" => Self::Forward(..),
+    "relay" => Self::Relay(..) | Self::Relayed(..),
+    "read-index" => Self::ReadIndex { .. },
+    "renew" => Self::Renew { .. },
+    "renewed" => Self::Renewed(_),
+    "started" => Self::Started,
+    "ping" => Self::Ping(_),
+    "pong" => Self::Pong { .. },
+    "hello" => Self::Hello(..),
+    "suspect" => Self::Suspect(_),
+    "suspect-ok" => Self::SuspectOk(_),
+    "nominate" => Self::Nominate { .. },
+    "find-leader" => Self::FindLeader(_),
+    "leader-is" => Self::LeaderIs(..),
+    "in-sync" => Self::InSync(_),
+    "in-sync-ok" => Self::InSyncOk(_),
+    "disconnected" => Self::Disconnected(..),
 }
 
-/// A timer that a node sets for itself.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Timer {
-    /// The leader is due to send heartbeats.
-    Heartbeat,
-    /// A client's call has timed out.
-    GiveUp(Call),
-    /// A client is due to retry a call, which may have been lost.
-    Retry(Call),
-    /// A follower with a deliberately injected bug is due to replay its log.
-    #[doc(hidden)]
-    LateReplay,
-    /// The leader's oldest write has timed out while waiting for confirmations.
-    FallBack,
-    /// A member is due to check how long the leader has been silent.
-    Election,
-    /// The waiting read with this number has timed out at a replica.
-    ReadOverdue(u64),
-    /// A client or the token store is due to poll the replicas for their positions.
-    HowFar,
-    /// The arbiter is due to check how long the leader has been silent, or which replicas have
-    /// responded.
-    Arbiter,
-    /// A client's call has timed out while waiting for the token store.
-    StoreSilent(Call),
-    /// An entry is due to be applied on a follower that does not apply entries immediately.
-    Apply,
-    /// A cascading follower is due to check how long its upstream replica has been silent.
-    Upstream,
-    /// A planned switchover to the given replica is due.
-    Switchover(NodeId),
-    /// The leader's intended successor has run out of time to catch up.
-    GiveUpHandover,
-    /// The long read with this number has finished at a replica.
-    LongReadDone(u64),
-    /// Long reads have blocked a follower from applying entries for the maximum permitted time.
-    CancelLongReads,
-}
-
-kinds! {
-    Timer:
-    "heartbeat-due" => Self::Heartbeat,
-    "election-due" => Self::Election,
-    "arbiter-due" => Self::Arbiter,
-    "upstream-due" => Self::Upstream,
-    "switchover-due" => Self::Switchover(_),
-    "hand-over-due" => Self::GiveUpHandover,
-    "long-read-done" => Self::LongReadDone(_),
-    "apply-overdue" => Self::CancelLongReads,
-    "fall-back-due" => Self::FallBack,
-    "timeout" => Self::GiveUp(_),
-    "retry-due" => Self::Retry(_),
-    "late-replay" => Self::LateReplay,
-    "read-overdue" => Self::ReadOverdue(_),
-    "how-far-due" => Self::HowFar,
-    "store-silent" => Self::StoreSilent(_),
-    "apply-due" => Self::Apply,
+impl Payload for Message {
+    /// Returns the size of the message in a simple binary encoding. The size fits in a `u32`,
+    /// because values are at most 16 MiB and batches are bounded.
+    fn size_bytes(&self) -> u32 {
+        ENVELOPE_BYTES
+            + match self {
+                Self::Write(proposal) | Self::Create(proposal) => proposal.size_bytes(),
+                Self::Read { key, .. } | Self::ReadLatest { key, .. } => {
+                    CALL_BYTES + key.len() as u32
+                }
+                Self::WriteOk { .. } => CALL_BYTES + 8,
+                Self::ReadOk { value, .. } => CALL_BYTES + 9 + value_bytes(value.as_ref()),
+                Self::Refused { .. } => CALL_BYTES + 1,
+                Self::Append { entries, .. } => 16 + entries.size_bytes() as u32,
+                Self::Heartbeat { .. } => 24,
+                Self::AppendOk { .. } | Self::Want { .. } => 8,
+                Self::Reached { .. }
+                | Self::StillLeader { .. }
+                | Self::StillFollower { .. }
+                | Self::AliveAt { .. } => 16,
+                Self::Join { .. }
+                | Self::VoteRequest { .. }
+                | Self::PreVoteRequest { .. }
+                | Self::LogEnd { .. }
+                | Self::Succeed { .. } => 24,
+                Self::HandOver { .. } => 12,
+                Self::Rewind { .. } => 40,
+                Self::Vote { .. } | Self::PreVote { .. } | Self::Outdated { .. } => 8,
+                Self::Alive { .. }
+                | Self::Depose { .. }
+                | Self::Appoint { .. }
+                | Self::Resign { .. } => 8,
+                Self::Redirect { .. } => CALL_BYTES + 5,
+                Self::ReadAfter(read) => CALL_BYTES + 16 + read.key.len() as u32,
+                Self::LongRead(long) => CALL_BYTES + 25 + long.read.key.len() as u32,
+                Self::Behind { .. } => CALL_BYTES + 8,
+                Self::HowFar { .. } => 8,
+                Self::SoFar { .. } => 17,
+                Self::ShareTokens(share) => {
+                    CALL_BYTES + share.user.len() as u32 + share.seen.size_bytes()
+                }
+                Self::TokensShared { seen, .. } => {
+                    CALL_BYTES + 1 + seen.as_ref().map_or(0, Tokens::size_bytes)
+                }
+                Self::LogGone { .. } => 16,
+                Self::WantCopy { begun, .. } => {
+                    let key = begun.as_ref().and_then(|begun| begun.last_key.as_ref());
+                    8 + begun.as_ref().map_or(1, |_| 25) + value_bytes(key)
+                }
+                Self::CopyPart { part, .. } => {
+                    let row = |row: &Row| 8 + (row.key.len() + row.value.len()) as u32;
+                    8 + 20 + 17 + part.rows.iter().map(row).sum::<u32>()
+                }
+                Self::CopyOk { .. } => 20,
+                // A wrapped message has its own envelope.
+                Self::Forward(_, inner) | Self::Relay(_, inner) | Self::Relayed(_, inner) => {
+                    return 4 + inner.size_bytes();
+                }
+                Self::Disconnected(_, inner) => return 8 + inner.size_bytes(),
+                Self::InSync(roster) | Self::InSyncOk(roster) => {
+                    24 + 4 * roster.followers.len() as u32
+                }
+                Self::Closed { .. } | Self::Started => 0,
+                Self::ReadIndex { key, .. } => CALL_BYTES + 12 + key.len() as u32,
+                Self::Renew { .. } => 24,
+                Self::Renewed(_) | Self::Ping(_) | Self::Suspect(_) | Self::SuspectOk(_) => 8,
+                Self::Pong { .. } => 17,
+                Self::Hello(..) => 12,
+                Self::Nominate { .. } => 16,
+                Self::FindLeader(_) => CALL_BYTES,
+                Self::LeaderIs(..) => CALL_BYTES + 4,
+            }
+    }
 }

@@ -282,6 +282,39 @@ notes!(
             /// The number of replicas that responded.
             answers: u64,
         },
+        /// A leader could not renew its lease.
+        #[kind = "lease-expired"]
+        LeaseExpired,
+        /// A leader has begun to refuse writes, because only this many followers are connected.
+        #[kind = "too-few-followers"]
+        TooFewFollowers(u64),
+        /// A leader that refused writes accepts them again.
+        #[kind = "enough-followers"]
+        EnoughFollowers,
+        /// A restarted replica has lost this many entries of its volatile log.
+        #[kind = "lost-unsaved"]
+        LostUnsaved(u64),
+        /// An arbiter tells a replaced leader to stop.
+        #[kind = "demotes"]
+        Demotes(NodeId),
+        /// An arbiter has abandoned an attempt at a failover.
+        #[kind = "failover-failed"]
+        FailoverFailed,
+        /// A leader has logged the addition of a voter.
+        #[kind = "adds-voter"]
+        AddsVoter(NodeId),
+        /// A leader has logged the removal of a voter.
+        #[kind = "removes-voter"]
+        RemovesVoter(NodeId),
+        /// A follower has joined the set of in-sync followers.
+        #[kind = "now-in-sync"]
+        InSync(NodeId),
+        /// A follower has left the set of in-sync followers.
+        #[kind = "out-of-sync"]
+        OutOfSync(NodeId),
+        /// A new leader must first apply this many entries.
+        #[kind = "applies-backlog"]
+        AppliesBacklog(u64),
     }
 );
 
@@ -452,6 +485,26 @@ impl Note {
                     "switches to another follower: {} did not answer in time",
                     name(from)
                 )
+            }
+            Self::LeaseExpired => "steps down, because it could not renew its lease".to_owned(),
+            Self::TooFewFollowers(count) => format!(
+                "refuses writes, because it reaches {}",
+                vocabulary::amount(count, "follower")
+            ),
+            Self::EnoughFollowers => "accepts writes again".to_owned(),
+            Self::LostUnsaved(count) => {
+                format!("has lost {} that it had not saved", counted(count))
+            }
+            Self::Demotes(node) => format!("tells {} to stop accepting writes", name(node)),
+            Self::FailoverFailed => {
+                "gives up a failover for lack of votes or of a candidate".to_owned()
+            }
+            Self::AddsVoter(node) => format!("adds {} to the voters", name(node)),
+            Self::RemovesVoter(node) => format!("removes {} from the voters", name(node)),
+            Self::InSync(node) => format!("counts {} as in sync", name(node)),
+            Self::OutOfSync(node) => format!("no longer counts {} as in sync", name(node)),
+            Self::AppliesBacklog(count) => {
+                format!("serves nothing until it has applied {}", counted(count))
             }
         }
     }

@@ -29,9 +29,10 @@ use super::follower::Follower;
 use super::progress::{FollowerKind, FollowerProgress};
 use crate::catching_up::copies::Copies;
 use crate::catching_up::retention::Slots;
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::settings::silence_max;
-use crate::types::{Cx, Handled, Message, Note, Timer};
+use crate::types::{Message, Note, Timer};
 
 pub use crate::settings::{Cascade, Upstream};
 

@@ -5,9 +5,10 @@ use std::collections::VecDeque;
 
 use seedbed_sim::{LocalInstant, TimerHandle};
 
+use crate::node::Cx;
 use crate::replica::core::Core;
 use crate::settings::{Acknowledgement, CommitPoint, Planted, ReplicaConfig, Wait};
-use crate::types::{Cx, Note, Timer};
+use crate::types::{Note, Timer};
 use seedbed_base::replication::log::LogIndex;
 
 /// The maximum number of groups of unconfirmed entries that are tracked separately. Beyond this

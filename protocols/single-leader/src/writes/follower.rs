@@ -4,9 +4,10 @@ use seedbed_sim::{LocalInstant, NodeId};
 
 use super::apply::Applier;
 use super::cascade::{Relay, UpstreamMonitor};
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::settings::{Level, Planted, Wait};
-use crate::types::{Cx, Handled, Message, Note};
+use crate::types::{Message, Note};
 use seedbed_base::replication::copy::Copy;
 use seedbed_base::replication::log::{Entries, Epoch, Limit, LogIndex};
 use seedbed_base::replication::state::is_change_of_voters;
@@ -168,7 +169,7 @@ impl Follower {
         // The follower confirms at the level that the leader waits for: on receipt, after writing,
         // or, by default, in `on_durable`.
         self.confirm(core, Level::Received, last, cx);
-        let changes_voters = !core.extensions.membership.is_empty()
+        let changes_voters = !core.config.settings.membership.is_empty()
             && entries
                 .as_slice()
                 .iter()

@@ -23,11 +23,12 @@ use super::conditional;
 use super::progress::{FollowerKind, FollowerProgress, Resync};
 use crate::catching_up::copies::Copies;
 use crate::catching_up::retention::Slots;
+use crate::node::{Cx, Handled, first_period};
 use crate::reads::Rounds;
 use crate::reads::long_reads::CancelScope;
 use crate::replica::core::Core;
 use crate::settings::{CommitPoint, Confirmed, Planted, UNACKNOWLEDGED_MAX};
-use crate::types::{Cx, Handled, Message, Note, Timer, first_period};
+use crate::types::{Message, Note, Timer};
 use seedbed_base::replication::log::{Epoch, LogIndex, Proposal};
 use seedbed_base::replication::state::{self, Standing};
 use seedbed_storage::SnapshotId;
@@ -122,7 +123,7 @@ impl Leader {
         // Any follower's log may have diverged, so nothing is shipped to it until it has joined.
         let now = cx.clock();
         let has_restarted = !core.has_followed && epoch > Epoch::default().next();
-        let witnesses = core.extensions.witnesses();
+        let witnesses = core.config.settings.witnesses();
         let progress = |node: &NodeId| {
             let mut progress = FollowerProgress::not_joined(*node, now);
             if witnesses.contains(node) {
@@ -157,7 +158,7 @@ impl Leader {
 
     /// Sends the first heartbeats and starts the leader's timers.
     fn start(&mut self, core: &Core, cx: &mut Cx<'_>) {
-        let first = first_period(&core.extensions, core.config.settings.heartbeat, cx);
+        let first = first_period(&core.config.settings, core.config.settings.heartbeat, cx);
         self.send_heartbeats(core, first, cx);
         self.start_reports(core, cx);
         self.watch_followers(core, cx);
@@ -384,7 +385,7 @@ impl Leader {
             to: reached(follower),
             // Where connections are modelled, a follower has none to a new leader until it joins.
             is_connected: follower.is_connected(now, timeout)
-                && (follower.is_joined || !core.extensions.crash_closes_connections),
+                && (follower.is_joined || !core.config.settings.crash_closes_connections),
         });
         match self.wait_with_voting_arbiters(core) {
             Some(wait) => wait.confirmed(followers, core.log.durable()),
@@ -435,9 +436,10 @@ impl Leader {
         // Skipping a heartbeat can double a follower's silence, which a short timeout would mistake
         // for a failure.
         let skips = core
-            .extensions
+            .config
+            .settings
             .follower_timeout
-            .or(core.extensions.min_followers_lag)
+            .or(core.config.settings.min_followers_lag)
             .is_none();
         let committed = self.commits.committed();
         for follower in &mut self.followers {

@@ -54,17 +54,17 @@
 //! - Here, a leader that has dropped old log entries cannot update an external store that still
 //!   needs them.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Disk, Halt, NodeId, Reason};
 
+use crate::node::{Cx, Handled, Node};
 pub use crate::settings::OutsideStoreConfig;
-use crate::settings::{Extensions, Level, Planted};
-use crate::types::{Cx, Handled, Handlers, Message, Note};
+use crate::settings::{Level, Planted};
+use crate::types::{Message, Note};
 use seedbed_base::inspect::{Inspect, Status};
 use seedbed_base::replication::log::{Call, Entries, EntryId, Epoch, LogIndex};
+use seedbed_base::replication::node_role::NodeRole;
 use seedbed_base::replication::state::{engine_key, user_key};
 use seedbed_storage::{
     Bounds, Change, Engine, EngineError, EngineKind, EngineOptions, ScanDirection, open_engine,
@@ -89,14 +89,10 @@ pub struct OutsideStore {
     leaders: SortedMap<NodeId, (Epoch, EntryId)>,
 }
 
-impl Handlers for OutsideStore {
+impl NodeRole<Node> for OutsideStore {
     type Config = OutsideStoreConfig;
 
-    fn boot(
-        config: &OutsideStoreConfig,
-        _: &Arc<Extensions>,
-        cx: &mut Cx<'_>,
-    ) -> Result<Self, Halt> {
+    fn boot(config: &OutsideStoreConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let (mut engine, _) = open_engine(EngineKind::Log, cx.disk(), &EngineOptions::default())?;
         let known = engine.get(cx.disk(), TOKEN_KEY, None)?;
         let (token, last) = known.map_or((Epoch::default(), EntryId::NONE), |row| decode(&row));
@@ -150,6 +146,7 @@ impl Handlers for OutsideStore {
                 let (call, reason) = (proposal.origin.call, Reason::Refused);
                 cx.send(from, Message::Refused { call, reason });
             }
+            Message::Closed { .. } => {}
             other => unreachable!("{from} sends an outside store {other:?}"),
         }
         Ok(())

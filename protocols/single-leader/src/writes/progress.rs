@@ -4,9 +4,10 @@ use std::collections::VecDeque;
 
 use seedbed_sim::{LocalInstant, NodeId};
 
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::settings::Outside;
-use crate::types::{Cx, Handled, Message};
+use crate::types::Message;
 use seedbed_base::replication::log::{Limit, LogIndex};
 
 /// The kind of node that receives the log.
@@ -24,7 +25,7 @@ pub(crate) enum FollowerKind {
     Witness,
 }
 
-/// Whether a follower must wait for [`resync_takes`](crate::Extensions::resync_takes).
+/// Whether a follower must wait for [`resync_takes`](crate::Settings::resync_takes).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Resync {
     NotNeeded,

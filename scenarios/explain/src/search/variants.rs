@@ -36,7 +36,7 @@ fn with_readers(original: &Scenario) -> Option<Scenario> {
         let can_split = !is_named
             && (1..100).contains(&load.reads_percent)
             && load.clients.len() > 1
-            && original.replica_of_load(&load).is_none();
+            && load.replica.is_none();
         let readers = can_split.then(|| split_off_readers(&mut load));
         scenario.loads.push(load);
         scenario.loads.extend(readers);

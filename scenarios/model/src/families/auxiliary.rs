@@ -6,9 +6,10 @@
 use std::mem::discriminant;
 
 use seedbed_sim::Span;
-use seedbed_single_leader::{ARBITER, Arbitration};
+use seedbed_single_leader::{ARBITER, Arbitration, Keep};
+use seedbed_storage::settings::Safer;
 
-use super::{Keep, Program, Protocol, chain, declared, single_leader};
+use super::{Program, Protocol, chain, declared, single_leader};
 use crate::file::fields::{Meanings, Pass, Scope, fields, form, meanings};
 use crate::file::model::{Client, Cluster, Service, node_id};
 use crate::file::names::{Named, Names};
@@ -18,10 +19,6 @@ use crate::file::reader::Table;
 use crate::file::SERVICES_MAX;
 
 pub use chain::Master;
-
-/// An earlier name of [`seedbed_chain::Reads`].
-#[deprecated(note = "use `seedbed_chain::Reads`")]
-pub type ChainReads = seedbed_chain::Reads;
 
 /// The kind of a service, with its settings.
 #[derive(Clone, Debug, PartialEq)]
@@ -134,9 +131,12 @@ pub(crate) fn read_services(
         services.push(it);
     }
     chain::check_master(root, cluster, &services);
-    if let Some((value, cluster)) = root.declared("cluster").zip(cluster) {
-        let arbiters = services.iter().filter(|it| it.kind.appoints()).count();
-        single_leader::check_requirements(&value, &cluster.protocol, arbiters);
+    if let Some((value, cluster)) = root.declared("cluster").zip(cluster)
+        && let Protocol::SingleLeader(settings) = &cluster.protocol
+    {
+        let numbered = (scope.replicas.len()..).map(node_id).zip(&services);
+        let arbiters = numbered.filter_map(|(id, service)| service.kind.appoints().then_some(id));
+        single_leader::check_needs(&value, settings, arbiters.collect());
     }
     services
 }
@@ -147,7 +147,7 @@ pub(crate) fn service_fields(pass: &mut Pass<'_>, it: &mut Service, scope: Scope
         /// A unique name, which faults and links can refer to.
         name: form::name() => it.name, required: "a unique name";
         /// What the service does.
-        kind: kinds.explained(MEANINGS).selector() => it.kind;
+        kind: kinds.explained(MEANINGS).selector() => it.kind, safer: Safer::Never;
     });
     match &mut it.kind {
         _ if !pass.is_valid("kind") || scope.protocol.is_some_and(Protocol::needs_program) => {}
@@ -157,7 +157,7 @@ pub(crate) fn service_fields(pass: &mut Pass<'_>, it: &mut Service, scope: Scope
         ServiceKind::OutsideStore { fencing } => {
             fields!(pass, "service" {
                 /// For an `outside-store`: whether it refuses writes from a former leader.
-                fencing: form::flag().or(false) => *fencing;
+                fencing: form::flag().or(false) => *fencing, safer: Safer::Higher;
             });
         }
     }
@@ -174,17 +174,17 @@ fn arbiter_fields(pass: &mut Pass<'_>, it: &mut Arbitration, protocol: Option<&P
     if let Some(table) = pass.table() {
         table.required("timeout", "a duration, such as \"500ms\"");
     }
-    let Some((settings, extensions)) = protocol.and_then(single_leader::parts) else {
+    let Some(Protocol::SingleLeader(settings)) = protocol else {
         return;
     };
-    if extensions.arbiter_quorum.is_some() {
+    if settings.arbiter_quorum.is_some() {
         // These arbiters count from an unanswered ping, so any timeout is valid.
         for value in ARBITER[1..].iter().filter_map(|it| pass.given(it.name)) {
             value.out_of_place("arbiters with a quorum have only a `timeout`");
         }
         return;
     }
-    if let Some(period) = extensions.report_every {
+    if let Some(period) = settings.report_every {
         for (field, span) in [("lag_max", it.lag_max), ("timeout", Some(it.timeout))] {
             if span.is_some_and(|it| it <= period) {
                 pass.fail(
@@ -218,13 +218,10 @@ fn arbiter_fields(pass: &mut Pass<'_>, it: &mut Arbitration, protocol: Option<&P
 /// Passes each way in which a service conflicts with its cluster to `refuse`, with the remedy.
 fn conflicts(service: &Service, is_second: bool, cluster: &Cluster, refuse: &dyn Fn(&str, &str)) {
     use ServiceKind::{Arbiter, Master, OutsideStore, TokenStore};
-    let parts = single_leader::parts(&cluster.protocol);
-    let has_quorum = parts
-        .as_ref()
-        .is_some_and(|(_, it)| it.arbiter_quorum.is_some());
-    let votes = parts.as_ref().is_some_and(|(_, it)| it.arbiters_vote);
-    let basic = parts.map(|(settings, _)| Protocol::SingleLeader(settings.clone()));
-    let (protocol, kind) = (basic.as_ref().unwrap_or(&cluster.protocol), &service.kind);
+    let (protocol, kind) = (&cluster.protocol, &service.kind);
+    let settings = single_leader::settings_of(protocol);
+    let has_quorum = settings.is_some_and(|settings| settings.arbiter_quorum.is_some());
+    let votes = settings.is_some_and(|settings| settings.arbiters_vote);
     let unused = match (protocol, protocol.name()) {
         (_, name @ "leaderless") => Some(("there is no leader", name)),
         (_, name @ "multi-leader") => Some(("leaders never change", name)),

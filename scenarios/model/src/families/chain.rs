@@ -5,20 +5,20 @@
 use seedbed_base::inspect::Role;
 use seedbed_chain::{Config, Message, Note, Planted, Reads, SETTINGS};
 use seedbed_sim::{Invariant, NodeId, Span};
+use seedbed_storage::settings::Safer;
 
 use super::auxiliary::ServiceKind;
 use super::checks::Promise;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
-use super::{Ability, Configuration, Descriptor, Family, Protocol, declared};
+use super::{Ability, Descriptor, Family, Protocol, declared};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::fields::{Pass, fields, form};
 use crate::file::model::{Cluster, Scenario, Service};
 use crate::file::reader::Table;
 
-pub(super) use seedbed_chain::Node;
-pub use seedbed_chain::Settings;
+pub(super) use seedbed_chain::{Node, Settings};
 
 /// The settings of the master, which determines the members of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,9 +92,7 @@ impl Family for Settings {
             unused.add("reads", "the only replica is the tail");
         }
     }
-}
 
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, _: &Members<'_>) {
         declared::plain(pass, SETTINGS, self, &standard());
     }
@@ -105,8 +103,7 @@ impl Configuration for Settings {
     }
 
     fn leave_out_sizes(&mut self) {
-        self.heartbeat = Span::ZERO;
-        self.checkpoint_every = 0;
+        declared::reset_sizes(SETTINGS, self, &standard());
     }
 }
 
@@ -115,10 +112,12 @@ pub(super) fn master_fields(pass: &mut Pass<'_>, it: &mut Master, protocol: Opti
     fields!(pass, "service" {
         /// Required for a `master` and an `arbiter`: how long a replica may be silent before it is
         /// presumed dead. Use several heartbeats.
-        timeout: form::positive_duration() => it.timeout, required: "a duration, such as \"500ms\"";
+        timeout: form::positive_duration() => it.timeout, required: "a duration, such as \"500ms\"",
+            safer: Safer::Either;
         /// For a `master`: how long after its last report a replica may answer reads.
         lease: form::positive_duration().or(Master::standard_lease(it.timeout)) => it.lease,
-            default: "four fifths of `timeout`";
+            default: "four fifths of `timeout`",
+            safer: Safer::Either;
     });
     let heartbeat = match protocol {
         Some(Protocol::Chain(settings)) => settings.heartbeat,

@@ -1,10 +1,9 @@
-//! Turns the settings that a protocol has [declared](seedbed_base::settings) into the
-//! [fields](mod@crate::file::fields) of a table.
+//! Turns the settings that a protocol has [declared](seedbed_storage::settings) into the
+//! [fields](mod@crate::file::fields) of a table, and applies their traits.
 
-use seedbed_base::settings::{Form, Setting};
+use seedbed_storage::settings::{Form, Safer, Setting};
 
 use crate::file::fields::{self, Field, Pass, Shape, fields, form};
-use crate::file::level::level;
 use crate::file::reader::Value;
 use crate::file::write::inline;
 
@@ -29,10 +28,22 @@ pub(crate) fn all<O: Clone>(
     standard: &O,
     structured: Structured<'_, O>,
 ) {
+    unchecked(pass, settings, options, standard, structured);
+    check_needs(settings, options, standard, &|name| pass.given(name));
+}
+
+/// Like [`all`], but leaves [`check_needs`] to the caller.
+pub(super) fn unchecked<O: Clone>(
+    pass: &mut Pass<'_>,
+    settings: &[Setting<O>],
+    options: &mut O,
+    standard: &O,
+    structured: Structured<'_, O>,
+) {
     for setting in settings {
         if pass.table().is_some() || !setting.is_alike(options, standard) {
-            let mut field = Field::new(setting.name, setting.about);
-            if let Form::Structured { default, .. } = setting.form {
+            let mut field = Field::of(setting);
+            if let Form::Structured { default, .. } = *setting.plain_form() {
                 field.default = Some(default);
                 structured(pass, field, options);
             } else {
@@ -42,8 +53,49 @@ pub(crate) fn all<O: Clone>(
     }
 }
 
-fn one<O: Clone>(pass: &mut Pass<'_>, field: Field<'_>, setting: &Setting<O>, it: &mut O) {
-    match setting.form {
+/// If `new` differs from `old` in a setting that a running cluster cannot change, describes it.
+pub(super) fn fixed<O>(settings: &[Setting<O>], old: &O, new: &O) -> Option<&'static str> {
+    let mut changed = settings
+        .iter()
+        .filter(|setting| !setting.is_alike(old, new));
+    changed.find_map(|setting| setting.traits().fixed)
+}
+
+/// Gives the settings that are only sizes their values in `standard`.
+pub(super) fn reset_sizes<O>(settings: &[Setting<O>], options: &mut O, standard: &O) {
+    for setting in settings.iter().filter(|setting| setting.traits().is_size) {
+        setting.take_over(options, standard);
+    }
+}
+
+/// Reports each setting that differs from `standard` but lacks something that it needs. `value`
+/// finds a setting in the file.
+pub(super) fn check_needs<'a, O>(
+    settings: &[Setting<O>],
+    options: &O,
+    standard: &O,
+    value: &dyn Fn(&'static str) -> Option<Value<'a>>,
+) {
+    for setting in settings {
+        for need in setting.traits().needs {
+            if !setting.is_alike(options, standard)
+                && !(need.is_met)(options)
+                && let Some(value) = value(setting.name)
+            {
+                value.out_of_place(&format!("it needs {}", need.what));
+            }
+        }
+    }
+}
+
+/// Declares a setting that is not structured.
+pub(crate) fn one<O: Clone>(
+    pass: &mut Pass<'_>,
+    field: Field<'_>,
+    setting: &Setting<O>,
+    it: &mut O,
+) {
+    match *setting.plain_form() {
         Form::Number { min, max, get, set } => {
             if let Some(new) = pass.value(field, form::integer(min..=max), get(it)) {
                 set(it, Some(new));
@@ -59,11 +111,6 @@ fn one<O: Clone>(pass: &mut Pass<'_>, field: Field<'_>, setting: &Setting<O>, it
                 set(it, new);
             }
         }
-        Form::Level { get, set } => {
-            if let Some(new) = pass.value(field, level(), Some(get(it))) {
-                set(it, new);
-            }
-        }
         Form::Word {
             words,
             get,
@@ -75,7 +122,7 @@ fn one<O: Clone>(pass: &mut Pass<'_>, field: Field<'_>, setting: &Setting<O>, it
             }
         }
         Form::Word { .. } => pass.field(field, choice(setting, it.clone()), it),
-        Form::Structured { .. } => {}
+        Form::Structured { .. } | Form::WithTraits(..) => {}
     }
 }
 
@@ -86,7 +133,7 @@ fn choice<O: Clone>(setting: &Setting<O>, current: O) -> fields::Form<'_, O> {
         get,
         set,
         with,
-    } = setting.form
+    } = *setting.plain_form()
     else {
         unreachable!("{} is not a keyword", setting.name);
     };
@@ -99,13 +146,13 @@ fn choice<O: Clone>(setting: &Setting<O>, current: O) -> fields::Form<'_, O> {
         let mut kind = get(it);
         fields!(pass, section {
             /// The choice that the other fields refine.
-            kind: form::index(words()).optional().selector() => kind;
+            kind: form::index(words()).optional().selector() => kind, safer: Safer::Never;
         });
         if pass.given("kind").is_some() {
             set(it, kind);
         }
         for setting in with {
-            let field = Field::new(setting.name, setting.about);
+            let field = Field::of(setting);
             let has_value = !fields::written(|pass| one(pass, field, setting, it)).is_empty();
             one(pass, field.only_if(has_value, setting.about), setting, it);
         }

@@ -82,6 +82,9 @@ pub struct Descriptor {
     pub(crate) states_settle: bool,
     /// Whether some of its parts run on [replication protocols](super::layers).
     pub is_layered: bool,
+    /// Whether a cluster can stand for a real database. Its file may then have `model` and
+    /// `intended`, and send a load to one replica.
+    pub models_databases: bool,
 }
 
 impl Descriptor {
@@ -117,5 +120,6 @@ impl Descriptor {
         is_silent_when_idle: false,
         states_settle: false,
         is_layered: false,
+        models_databases: false,
     };
 }

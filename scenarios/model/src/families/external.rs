@@ -9,13 +9,12 @@ use std::fmt::Debug;
 use std::ops::RangeInclusive;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
-use seedbed_base::settings::Setting;
 use seedbed_search::{Hazard, Invariant};
 use seedbed_sim::Span;
+use seedbed_storage::settings::Setting;
 
-use super::additions::Additions;
 use super::wiring::Wiring;
-use super::{Ability, Configuration, Descriptor, Family, Protocol, declared};
+use super::{Ability, Descriptor, Family, Protocol, declared};
 use crate::cluster::{Hosted, NodeType};
 use crate::file::cluster::Members;
 use crate::file::fields::Pass;
@@ -104,7 +103,7 @@ impl Protocol {
     #[doc(hidden)]
     pub fn foreign_nodes(&self) -> Option<NodeType> {
         match self {
-            Self::External(external) => external.family.node_type(),
+            Self::External(external) => Some(external.family.node_type()),
             _ => None,
         }
     }
@@ -178,51 +177,20 @@ impl Debug for External {
 /// The operations that depend on the protocol's types. The marker traits are the ones that a
 /// [`Scenario`] implements when it uses any other protocol.
 pub(super) trait ErasedFamily:
-    Configuration + Any + Send + Sync + UnwindSafe + RefUnwindSafe
+    Family + Any + Send + Sync + UnwindSafe + RefUnwindSafe
 {
-    fn base(&self) -> &dyn Family;
-    fn base_mut(&mut self) -> &mut dyn Family;
+    fn node_type(&self) -> NodeType;
+    fn protocols(&self) -> Protocols;
     fn boxed_clone(&self) -> Box<dyn ErasedFamily>;
     fn equals(&self, other: &External) -> bool;
     fn as_debug(&self) -> &dyn Debug;
-
-    fn additions(&self) -> Option<&Additions> {
-        None
-    }
-
-    fn additions_mut(&mut self) -> Option<&mut Additions> {
-        None
-    }
-
-    /// Its own nodes; `None` if it runs those of a built-in protocol.
-    fn node_type(&self) -> Option<NodeType> {
-        None
-    }
-
-    fn protocols(&self) -> Protocols {
-        Protocols::BUILT_IN
-    }
-
-    /// If this family only adds settings to a built-in protocol, returns that protocol, whose nodes
-    /// the family runs.
-    fn built_in(&self) -> Option<Protocol> {
-        None
-    }
 }
 
 struct FamilyOf<P: ExternalProtocol>(P::Settings);
 
 impl<P: ExternalProtocol> ErasedFamily for FamilyOf<P> {
-    fn base(&self) -> &dyn Family {
-        self
-    }
-
-    fn base_mut(&mut self) -> &mut dyn Family {
-        self
-    }
-
-    fn node_type(&self) -> Option<NodeType> {
-        Some(NodeType::of::<P>())
+    fn node_type(&self) -> NodeType {
+        NodeType::of::<P>()
     }
 
     fn protocols(&self) -> Protocols {
@@ -276,9 +244,7 @@ impl<P: ExternalProtocol> Family for FamilyOf<P> {
     fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
         Wiring::mesh(&scenario.groups().concat())
     }
-}
 
-impl<P: ExternalProtocol> Configuration for FamilyOf<P> {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         declared::plain(pass, P::SETTINGS, &mut self.0, &P::Settings::default());
         let count = members.scope.replicas.len();

@@ -15,7 +15,6 @@ use seedbed_partitioning as partitioning;
 use seedbed_sim::invariant::Checked;
 use seedbed_sim::{Invariant, NodeId, stable_hash};
 use seedbed_single_leader as single_leader;
-use seedbed_single_leader::extended::{self, Either};
 use seedbed_transactions as transactions;
 
 use super::checks::Promise;
@@ -95,17 +94,10 @@ impl Decisions {
     }
 }
 
-pub(super) fn single_leader(scenario: &Scenario) -> Vec<Invariant<extended::Node>> {
+pub(super) fn single_leader(scenario: &Scenario) -> Vec<Invariant<single_leader::Node>> {
     use single_leader::{Message, Note};
     let on_message = |name, check: fn(&mut Decisions, NodeId, NodeId, &Message) -> Checked| {
-        Invariant::<extended::Node>::on_message(
-            name,
-            Decisions::of(scenario),
-            move |known, from, to, message: &extended::Message| match message {
-                Either::Basic(message) => check(known, from, to, message),
-                Either::Extra(_) => Ok(()),
-            },
-        )
+        Invariant::<single_leader::Node>::on_message(name, Decisions::of(scenario), check)
     };
     let mut all = vec![on_message(
         LOG_MATCHING,
@@ -118,8 +110,8 @@ pub(super) fn single_leader(scenario: &Scenario) -> Vec<Invariant<extended::Node
         all.push(Invariant::on_note(
             ONE_LEADER,
             Decisions::of(scenario),
-            |known, node, note: &extended::Note| match note {
-                Either::Basic(Note::Elected { epoch, .. }) => known.leader(node, *epoch),
+            |known, node, note: &Note| match note {
+                Note::Elected { epoch, .. } => known.leader(node, *epoch),
                 _ => Ok(()),
             },
         ));

@@ -1,6 +1,5 @@
 //! Scenario support for leaderless replication.
 
-mod extended;
 mod fields;
 mod unused;
 
@@ -10,25 +9,23 @@ use seedbed_base::kv::Level;
 use seedbed_checkers::checkers::{self, Question, Setting, Terms};
 use seedbed_checkers::history::{History, SetMerge};
 use seedbed_leaderless::{
-    Config, Conflicts, Coordination, Extensions, Hints, Message, Note, Planted, ReadRepair,
-    SETTINGS,
+    Config, Conflicts, Coordination, Hints, Message, Note, Planted, ReadRepair, SETTINGS,
+    Timestamps,
 };
 use seedbed_sim::{Instant, NodeId, SimDisk, Span};
 use seedbed_view::view::MainPicture;
 
-use self::extended::Extended;
 use super::checks::{Promise, Support};
 use super::mechanisms::{self, Circumstances, Sentences};
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
-use super::{Ability, Configuration, Descriptor, Family, Protocol};
+use super::{Ability, Descriptor, Family, Protocol, declared};
 use crate::cluster::{Hosted, RepairAction, RepairNote};
 use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::{Replica, Scenario};
 
-pub(super) use seedbed_leaderless::Node;
-pub use seedbed_leaderless::Settings;
+pub(super) use seedbed_leaderless::{Node, Settings};
 
 /// Returns the default settings.
 pub(super) fn standard() -> Settings {
@@ -49,15 +46,15 @@ pub fn quorums_alone(copies: u32, timeout: Span) -> Protocol {
     })
 }
 
-/// Returns the settings and extensions for the nodes of a leaderless scenario.
-fn configured(scenario: &Scenario) -> (Settings, Extensions) {
-    let (settings, extensions) =
-        extended::parts(&scenario.cluster.protocol).expect("a leaderless scenario");
-    let settings = Settings {
-        client_timeout: scenario.cluster.client_timeout,
-        ..with_sites(settings, &scenario.replicas)
+/// Returns the settings for the nodes of a leaderless scenario.
+fn configured(scenario: &Scenario) -> Settings {
+    let Protocol::Leaderless(settings) = &scenario.cluster.protocol else {
+        unreachable!("the scenario is not leaderless");
     };
-    (settings, fields::fitted(&extensions, &scenario.replicas))
+    let mut settings = with_sites(settings, &scenario.replicas);
+    settings.client_timeout = scenario.cluster.client_timeout;
+    fields::drop_stale_factors(&mut settings, &scenario.replicas);
+    settings
 }
 
 fn with_sites(settings: &Settings, replicas: &[Replica]) -> Settings {
@@ -91,23 +88,10 @@ fn site_number(names: &[&str], site: &str) -> u32 {
         .unwrap_or(names.len()) as u32
 }
 
-fn copies_max(settings: &Settings, extensions: &Extensions, replicas: &[Replica]) -> u32 {
-    *with_sites(settings, replicas).copy_counts(extensions).end()
-}
-
-fn fixed_setting(old: &Settings, extensions: &Extensions, new: &Protocol) -> Option<&'static str> {
-    let (new, new_extensions) = extended::parts(new)?;
-    if old.copies != new.copies || extensions.replication != new_extensions.replication {
-        Some("its number of copies, except by an entry of `replication` with an `at`")
-    } else if old.virtual_nodes != new.virtual_nodes || old.cluster_per_site != new.cluster_per_site
-    {
-        Some("which replicas hold a key, because nothing would move the data")
-    } else if old.conflicts != new.conflicts {
-        Some("how it resolves conflicts, because stored versions follow the old rule")
-    } else if old.changes != new.changes || old.restores != new.restores {
-        Some("its planned joins, departures and restores, because they have their own times")
-    } else {
-        None
+impl Scenario {
+    /// Returns whether the timestamp of a write comes from its client's clock.
+    pub fn has_client_timestamps(&self) -> bool {
+        matches!(&self.cluster.protocol, Protocol::Leaderless(settings) if settings.timestamps == Timestamps::Client)
     }
 }
 
@@ -141,6 +125,7 @@ impl Family for Settings {
             set_merge: (self.conflicts == Conflicts::Siblings).then_some(SetMerge::AddWins),
             has_causal_contexts: self.conflicts == Conflicts::Siblings,
             promises_every_replica: self.anti_entropy_every.is_some(),
+            models_databases: true,
             ..Descriptor::DEFAULT
         }
     }
@@ -153,8 +138,8 @@ impl Family for Settings {
             && scenario.loads.iter().all(|load| load.level.is_none())
             && self.hints != Hints::Sloppy
             && !self.cluster_per_site
-            && extended::parts(&scenario.cluster.protocol)
-                .is_none_or(|(_, it)| !it.degraded_reads && !it.degraded_writes);
+            && !self.degraded_reads
+            && !self.degraded_writes;
         let orders_writes = self.read_repair == ReadRepair::Blocking
             && self.conflicts == Conflicts::LastWriteWins
             && self.coordination == Coordination::Client;
@@ -202,29 +187,22 @@ impl Family for Settings {
     }
 
     fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
-        unused::add(self, &configured(scenario).1, scenario, unused);
+        unused::add(&configured(scenario), scenario, unused);
     }
 
-    fn read_extended(&self, pass: &mut Pass<'_>, members: &Members<'_>) -> Option<Protocol> {
-        Extended::read(self, pass, members)
-    }
-
-    fn extended(&self) -> Option<Protocol> {
-        Some(Extended::new(self).into_protocol())
-    }
-}
-
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
-        fields::base_fields(pass, self, members.scope);
+        fields::setting_fields(pass, self, members.scope);
     }
 
     fn copies_max(&self, replicas: &[Replica]) -> Option<u32> {
-        Some(copies_max(self, &Extensions::default(), replicas))
+        Some(*with_sites(self, replicas).copy_counts().end())
     }
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        fixed_setting(self, &Extensions::default(), new)
+        let Protocol::Leaderless(new) = new else {
+            return None;
+        };
+        declared::fixed(SETTINGS, self, new)
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
@@ -233,16 +211,14 @@ impl Configuration for Settings {
     }
 
     fn leave_out_sizes(&mut self) {
-        self.fallback_after = Span::ZERO;
-        self.handoff_every = Span::ZERO;
-        self.handoff_max = None;
-        self.request_timeout = Span::ZERO;
-        self.virtual_nodes = 0;
+        declared::reset_sizes(SETTINGS, self, &standard());
     }
 
     fn forget(&mut self, node: NodeId) {
         self.changes.retain(|it| it.node != node);
         self.restores.retain(|it| it.node != node);
+        self.repairs.retain(|it| it.node != Some(node));
+        self.cleanups.retain(|it| it.node != Some(node));
     }
 }
 
@@ -257,12 +233,11 @@ impl Hosted for Node {
     }
 
     fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
-        let (settings, extensions) = configured(scenario);
         let nodes = Settings {
             planted,
-            ..settings
+            ..configured(scenario)
         }
-        .nodes_with(&extensions);
+        .nodes();
         let sites = site_names(&scenario.replicas);
         let replicas = scenario.replicas.iter();
         let replicas = replicas.map(|it| nodes.replica(it.storage.clone()));

@@ -54,19 +54,11 @@ pub(super) fn of_single_leader(facts: &Circumstances<'_>) -> Sentences {
     sentences.into_iter().flatten().collect()
 }
 
-fn single_leader_notes<'a>(
-    facts: &Circumstances<'a>,
-    until: Instant,
-) -> impl Iterator<Item = (TraceEvent, &'a single_leader::Note)> {
-    let notes = facts.notes_until::<single_leader::extended::Note>(until);
-    notes.filter_map(|(event, note)| Some((event, note.basic()?)))
-}
-
 /// Explains that the leader was not waiting for its followers when it acknowledged the update.
 fn fall_back(facts: &Circumstances<'_>) -> Option<Sentence> {
     use single_leader::Note;
     let done = facts.update.filter(|it| it.is_ok())?.completed.as_ref()?;
-    let (event, note) = single_leader_notes(facts, done.at).find(|(event, note)| {
+    let (event, note) = facts.notes_until::<Note>(done.at).find(|(event, note)| {
         done.replica.as_deref() == Some(facts.name(*event))
             && matches!(note, Note::FellBack { .. } | Note::WaitsAgain { .. })
     })?;
@@ -81,7 +73,7 @@ fn fall_back(facts: &Circumstances<'_>) -> Option<Sentence> {
 /// Explains that the client of a stale read had left the replica that it used before.
 fn change_of_follower(facts: &Circumstances<'_>) -> Option<Sentence> {
     let read = facts.read?;
-    single_leader_notes(facts, facts.moment.at)
+    facts.notes_until::<single_leader::Note>(facts.moment.at)
         .take_while(|(event, _)| event.at >= read.invoked_at)
         .find_map(|(event, note)| match note {
             single_leader::Note::MovedOn { from } if event.node == facts.moment.node => {
@@ -155,7 +147,7 @@ fn outdated_delete(facts: &Circumstances<'_>) -> Option<String> {
 fn small_quorums(settings: &leaderless::Settings, scenario: &Scenario) -> Option<String> {
     let n = settings.copies;
     let size = |level| match level {
-        Level::One => Some(1),
+        Level::One | Level::LocalOne => Some(1),
         Level::Two => Some(2),
         Level::Three => Some(3),
         Level::Count(count) => Some(count),

@@ -73,6 +73,17 @@ pub(super) fn of_single_leader(note: &single_leader::Note, name: Name<'_>) -> Op
             "accepts a write from {}, although a newer leader has already written to it",
             name(leader)
         ),
+        Note::LeaseExpired
+        | Note::TooFewFollowers(_)
+        | Note::EnoughFollowers
+        | Note::LostUnsaved(_)
+        | Note::Demotes(_)
+        | Note::FailoverFailed
+        | Note::AddsVoter(_)
+        | Note::RemovesVoter(_)
+        | Note::InSync(_)
+        | Note::OutOfSync(_)
+        | Note::AppliesBacklog(_) => note.sentence(name),
         _ => return None,
     })
 }

@@ -3,9 +3,8 @@
 //!
 //! A cluster runs one protocol. Scenario files, sessions, the second host, shrinking and warnings
 //! treat all protocols alike. Where protocols differ, they query the [`Family`] for its settings,
-//! the replica that accepts writes, and the features that it does not support. Each line in the
-//! list below adds a variant to [`Protocol`], which users match on, so the list cannot grow. A new
-//! family is stored in [`Protocol::External`]; `book/src/contributing/extending.md` has the steps.
+//! the replica that accepts writes, and the features that it does not support. A new family
+//! gets a line in the list below; `book/src/contributing/extending.md` has the steps.
 //!
 //! A family that only tests need has a `cfg` attribute in its line. `tui/tests/program/families.rs`
 //! uses it to test the features that all families share.
@@ -18,7 +17,7 @@
 //! ```
 //!
 //! - **Facts** that follow from the settings alone are data, in a [`Descriptor`].
-//! - **Settings** are declared [once](seedbed_base::settings), next to the protocol. Those
+//! - **Settings** are declared [once](seedbed_storage::settings), next to the protocol. Those
 //!   declarations are used to read and write the settings and to reset them to their defaults
 //!   ([`declared`]). A setting that consists of more than a single value has its form in the
 //!   family's folder.
@@ -35,14 +34,12 @@
 //!   the list.
 
 mod ability;
-pub mod additions;
 pub mod auxiliary;
 pub mod bugs;
 pub mod checks;
 mod component;
 pub(crate) mod declared;
 mod descriptor;
-mod extended;
 mod external;
 mod groups;
 mod harness;
@@ -82,8 +79,6 @@ use crate::file::{Protocols, reader};
 
 pub use ability::Ability;
 pub(crate) use ability::who_can;
-pub use auxiliary::{Master, ServiceKind};
-pub use chain::Settings as Chain;
 pub use component::Component;
 pub use descriptor::Descriptor;
 #[cfg(feature = "echo")]
@@ -94,26 +89,15 @@ pub use harness::FileFact;
 pub use harness::Harness;
 pub use harness::STOPPED_READING;
 pub use harness::UNREPEATABLE;
-pub use leaderless::Settings as Leaderless;
 pub use leaderless::quorums_alone;
-pub use multi_leader::Settings as MultiLeader;
-pub use partitioned::Settings as Partitioned;
 pub use program::{
     FinalRequest, FinalRequests, Node as ProgramNode, Settings as Program, Transcript,
 };
+// The types of a scenario's fields, for code that may name no protocol.
 pub use seedbed_single_leader::apply::{Apply, Order};
-pub use seedbed_single_leader::{
-    Acknowledgement, Arbitration, Choice, Choose, CommitPoint, Guard, Guarded, Keep, Level,
-    LongReads, Planted, Reads, Retention, Rewound, Routing, Setup, Switchover, Upstream, Wait,
-};
-pub use seedbed_tables::LogKind;
-pub use services::Settings as Services;
+pub use seedbed_single_leader::{Choice, Guard, Guarded, LongReads, Routing, Switchover, Upstream};
 pub use services::upgrade_scenario;
 pub use services::{client_version, policy_fields};
-pub use single_leader::Settings as SingleLeader;
-
-pub use tables::Settings as Tables;
-pub use transactions::Settings as Transactions;
 
 /// The protocols that a file may name, each with its default settings.
 pub(crate) type Catalog = [(&'static str, fn() -> Protocol)];
@@ -130,8 +114,7 @@ macro_rules! families {
         #[derive(Clone, Debug, PartialEq)]
         pub enum Protocol {
             $($(#[doc = $about])* $(#[cfg($cfg)])? $variant($module::Settings),)+
-            /// A protocol defined in another crate, or a built-in protocol with extra settings that
-            /// do not fit in its usual variant.
+            /// A protocol defined in another crate.
             External(External),
         }
 
@@ -152,28 +135,12 @@ macro_rules! families {
             pub fn family(&self) -> &dyn Family {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
-                    Self::External(external) => external.family.base(),
+                    Self::External(external) => &*external.family,
                 }
             }
 
             /// Returns a mutable reference to the protocol's family.
             pub fn family_mut(&mut self) -> &mut dyn Family {
-                match self {
-                    $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
-                    Self::External(external) => external.family.base_mut(),
-                }
-            }
-
-            /// Returns the protocol's settings.
-            pub fn settings(&self) -> &dyn Configuration {
-                match self {
-                    $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
-                    Self::External(external) => &*external.family,
-                }
-            }
-
-            /// Returns a mutable reference to the protocol's settings.
-            pub fn settings_mut(&mut self) -> &mut dyn Configuration {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
                     Self::External(external) => &mut *external.family,
@@ -194,10 +161,7 @@ macro_rules! families {
             pub fn on_nodes<C: OnNodes>(&self, caller: C) -> C::Output {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(_) => caller.call::<$module::Node>(),)+
-                    Self::External(external) => match external.family.built_in() {
-                        Some(protocol) => protocol.on_nodes(caller),
-                        None => caller.call_external(),
-                    },
+                    Self::External(_) => caller.call_external(),
                 }
             }
         }
@@ -254,6 +218,31 @@ fn leader_or_follower(index: usize) -> String {
 /// The interface between a protocol family and scenarios. The family's settings type implements it.
 pub trait Family {
     fn descriptor(&self) -> Descriptor;
+
+    /// Declares the settings of `[cluster]`.
+    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>);
+
+    /// Returns the maximum number of replicas of a key, which is the upper limit for consistency
+    /// levels. Returns `None` if the protocol has no consistency levels.
+    fn copies_max(&self, _: &[Replica]) -> Option<u32> {
+        None
+    }
+
+    /// If `new` changes a setting that cannot change in a running cluster, describes that setting
+    /// in the form `its …, because …`.
+    fn fixed_setting(&self, _new: &Protocol) -> Option<&'static str> {
+        None
+    }
+
+    /// Applies simplification `number`. Larger simplifications have lower numbers. Returns whether
+    /// anything changed, or `None` if `number` is out of range.
+    fn simplify(&mut self, number: usize) -> Option<bool>;
+
+    /// Resets the settings that do not affect the cluster's guarantees, namely sizes and durations.
+    fn leave_out_sizes(&mut self);
+
+    /// Removes all references to a replica that is about to be removed.
+    fn forget(&mut self, _: NodeId) {}
 
     /// Returns the checks that runs make instead of those of single keys.
     fn checks(&self) -> Option<&dyn Checks> {
@@ -418,45 +407,6 @@ pub trait Family {
     fn inline_files(&self, _text: &str) -> Option<String> {
         None
     }
-
-    /// Reads the settings that this type cannot hold, after all other settings. If the file uses
-    /// any of them, returns the protocol that replaces this one.
-    fn read_extended(&self, _: &mut Pass<'_>, _: &Members<'_>) -> Option<Protocol> {
-        None
-    }
-
-    /// Returns these settings in the [extended] form, if the family has one.
-    fn extended(&self) -> Option<Protocol> {
-        None
-    }
-}
-
-/// The operations on all of a protocol's settings, including any that [extend](extended) it.
-pub trait Configuration {
-    /// Declares the settings of `[cluster]`.
-    fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>);
-
-    /// Returns the maximum number of replicas of a key, which is the upper limit for consistency
-    /// levels. Returns `None` if the protocol has no consistency levels.
-    fn copies_max(&self, _: &[Replica]) -> Option<u32> {
-        None
-    }
-
-    /// If `new` changes a setting that cannot change in a running cluster, describes that setting
-    /// in the form `its …, because …`.
-    fn fixed_setting(&self, _new: &Protocol) -> Option<&'static str> {
-        None
-    }
-
-    /// Applies simplification `number`. Larger simplifications have lower numbers. Returns whether
-    /// anything changed, or `None` if `number` is out of range.
-    fn simplify(&mut self, number: usize) -> Option<bool>;
-
-    /// Resets the settings that do not affect the cluster's guarantees, namely sizes and durations.
-    fn leave_out_sizes(&mut self);
-
-    /// Removes all references to a replica that is about to be removed.
-    fn forget(&mut self, _: NodeId) {}
 }
 
 impl Protocol {

@@ -19,7 +19,7 @@ use super::layers::{Outline, copies};
 use super::mechanisms::{self, Circumstances, Sentences};
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
-use super::{Ability, Configuration, Descriptor, Family, Protocol, chain, declared};
+use super::{Ability, Descriptor, Family, Protocol, chain, declared};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::fields::{Pass, form};
@@ -27,8 +27,7 @@ use crate::file::model::Scenario;
 use crate::file::reader::Value;
 use crate::file::{REPLICAS_MAX, TEXT_BYTES_MAX};
 
-pub(super) use seedbed_partitioning::Node;
-pub use seedbed_partitioning::Settings;
+pub(super) use seedbed_partitioning::{Node, Settings};
 
 /// Returns the default settings.
 pub(super) fn standard() -> Settings {
@@ -129,9 +128,7 @@ impl Family for Settings {
             "ownership does not expire",
         );
     }
-}
 
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         let scope = members.scope;
 
@@ -170,20 +167,7 @@ impl Configuration for Settings {
         let Protocol::Partitioned(new) = new else {
             return None;
         };
-        let fixed = [
-            "placement",
-            "partitions",
-            "split_at",
-            "compound_keys",
-            "joining",
-            "copies",
-            "routers",
-            "index",
-        ];
-        let mut changed = SETTINGS.iter().filter(|it| !it.is_alike(self, new));
-        changed
-            .any(|it| fixed.contains(&it.name))
-            .then_some("its placement or its index, because the stored rows depend on them")
+        declared::fixed(SETTINGS, self, new)
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
@@ -191,7 +175,7 @@ impl Configuration for Settings {
     }
 
     fn leave_out_sizes(&mut self) {
-        self.heartbeat = Span::ZERO;
+        declared::reset_sizes(SETTINGS, self, &standard());
     }
 
     fn forget(&mut self, node: NodeId) {

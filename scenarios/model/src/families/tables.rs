@@ -19,20 +19,19 @@
 
 use seedbed_checkers::history::{History, Operation};
 use seedbed_checkers::measures::plural;
-use seedbed_sim::{NodeId, Span, stable_hash};
+use seedbed_sim::{NodeId, stable_hash};
 use seedbed_tables::statement::{Statement, parse};
 use seedbed_tables::{Config, LogKind, Message, Note, Planted, Routing, SETTINGS};
 
 use super::checks::Support;
 use super::mechanisms::{self, Circumstances, Sentences};
-use super::{Ability, Configuration, Descriptor, Family, Protocol, declared};
+use super::{Ability, Descriptor, Family, Protocol, declared};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::{self, Scenario};
 
-pub(super) use seedbed_tables::Node;
-pub use seedbed_tables::Settings;
+pub(super) use seedbed_tables::{Node, Settings};
 
 /// Returns the default settings.
 pub(super) fn standard() -> Settings {
@@ -102,9 +101,7 @@ impl Family for Settings {
     fn mechanism(&self, facts: &Circumstances<'_>) -> Sentences {
         mechanisms::of_tables(self, facts)
     }
-}
 
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         let standard = Self {
             leader: members.first,
@@ -120,11 +117,7 @@ impl Configuration for Settings {
         let Protocol::Tables(new) = new else {
             return None;
         };
-        if self.log != new.log {
-            Some("its kind of log, because the log holds entries of the old kind")
-        } else {
-            None
-        }
+        declared::fixed(SETTINGS, self, new)
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
@@ -137,7 +130,7 @@ impl Configuration for Settings {
     }
 
     fn leave_out_sizes(&mut self) {
-        self.heartbeat = Span::ZERO;
+        declared::reset_sizes(SETTINGS, self, &standard());
     }
 }
 
@@ -160,10 +153,12 @@ impl Hosted for Node {
         };
         let client = |client: &model::Client| {
             let routing = match client.routing {
-                model::Routing::Leader => Routing::Leader,
-                model::Routing::AnyFollower => Routing::AnyFollower,
-                model::Routing::StickyFollower => Routing::StickyFollower,
-                model::Routing::Guarded(_) => unreachable!("files with tables have no guards"),
+                crate::families::Routing::Leader => Routing::Leader,
+                crate::families::Routing::AnyFollower => Routing::AnyFollower,
+                crate::families::Routing::StickyFollower => Routing::StickyFollower,
+                crate::families::Routing::Guarded(_) => {
+                    unreachable!("files with tables have no guards")
+                }
             };
             settings.client(routing, stable_hash(&client.user))
         };

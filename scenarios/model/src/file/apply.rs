@@ -4,9 +4,10 @@
 //! `{ long_reads = { cancel_after = "1s" } }`.
 
 use seedbed_sim::Span;
+use seedbed_storage::settings::Safer;
 
 use super::fields::{Pass, fields, form};
-use super::model::{Apply, LongReads, Order};
+use crate::families::{Apply, LongReads, Order};
 
 /// The maximum number of apply workers.
 const WORKERS_MAX: u32 = 1_024;
@@ -28,7 +29,7 @@ pub(super) fn apply_fields(pass: &mut Pass<'_>, it: &mut Apply) {
     );
     fields!(pass, "apply" {
         /// A deliberate delay before each change is applied. Not allowed with elections.
-        delay: form::duration() => it.delay;
+        delay: form::duration() => it.delay, safer: Safer::Lower;
         /// The mean time to apply one change.
         takes: form::duration() => it.takes;
         /// How many changes are applied in parallel.
@@ -36,10 +37,11 @@ pub(super) fn apply_fields(pass: &mut Pass<'_>, it: &mut Apply) {
         /// When applied changes become visible. `log`: in the order of the log. `done`: as each is
         /// done, so that a reader can see a change but not the one before it. `done` is not allowed
         /// with elections.
-        order: form::word(ORDERS) => it.order;
+        order: form::word(ORDERS) => it.order, safer: Safer::OneOf(&["log"]);
         /// What the follower does during a long read. `snapshot`: keeps old versions for the
         /// reader. `hold-apply`: applies nothing.
-        long_reads: form::word(LONG_READS).or_table(cancelled) => it.long_reads;
+        long_reads: form::word(LONG_READS).or_table(cancelled) => it.long_reads,
+            safer: Safer::Either;
     });
     if it.delay > Span::ZERO && it.long_reads != LongReads::Snapshot {
         pass.fail_table(

@@ -3,15 +3,18 @@
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{NodeId, Span};
 use seedbed_storage::Durability;
+use seedbed_storage::settings::Safer;
 
 use super::fields::{Form, Pass, Scope, fields, form};
-use super::model::{Apply, Cluster, Partition, Protocol, Replica, Routing, node_id};
+use super::intended::{Intended, intended_fields};
+use super::model::{Cluster, Partition, Replica, node_id};
 use super::names::{Named, Names};
 use super::near::quoted;
 use super::node::{declare_name, node_fields, replica_fields};
+use super::profile::limits::{Model, model_fields};
 use super::reader::{Table, Value};
 use super::{Protocols, REPLICAS_MAX, SITES_MAX, placement, profile, routing};
-use crate::families::{Ability, Descriptor, Family};
+use crate::families::{Ability, Apply, Descriptor, Family, Protocol, Routing};
 
 /// The fields of `[cluster]` that do not depend on its protocol.
 #[derive(Default)]
@@ -29,7 +32,8 @@ pub(super) fn head_fields(pass: &mut Pass<'_>, it: &mut Head, protocols: &[&'sta
         /// range of keys has one owner, and ranges split and move. `services`: services, stores and
         /// brokers exchange encoded records. `transactions`: clients run transactions on one or
         /// several nodes. `program`: each node runs an outside program.
-        protocol: form::keyword(protocols).selector() => it.protocol, values: "a protocol's name";
+        protocol: form::keyword(protocols).selector() => it.protocol, values: "a protocol's name",
+            safer: Safer::Never;
         /// The number of identical replicas. Required unless the file has a `[[node]]` for each
         /// replica, or the protocol is `services`.
         replicas: form::count(REPLICAS_MAX).optional() => it.replicas;
@@ -41,6 +45,24 @@ pub(super) fn site_fields(pass: &mut Pass<'_>, sites: &mut Vec<String>) {
         /// The names of places, such as data centres. Links and faults can refer to them.
         sites: form::name().array("site names", SITES_MAX).or(Vec::new()) => *sites;
     });
+}
+
+/// Declares the fields of `[cluster]` that depend on its protocol.
+pub(super) fn design_fields(pass: &mut Pass<'_>, cluster: &mut Cluster, members: &Members<'_>) {
+    cluster.protocol.family_mut().fields(pass, members);
+    if cluster.protocol.descriptor().models_databases {
+        fields!(pass, "cluster" {
+            /// The real system that a `single-leader`, `multi-leader` or `leaderless` cluster
+            /// stands for. A profile fills this in.
+            model: form::table("a model", Model::default(), model_fields).optional()
+                => cluster.model,
+                safer: Safer::Never;
+            /// The harm to keys that a `single-leader`, `multi-leader` or `leaderless` design
+            /// accepts, so that it does not leave a run undecided.
+            intended: form::table("the harm to keys", Intended::default(), intended_fields)
+                .or(Intended::default()) => cluster.intended;
+        });
+    }
 }
 
 /// Declares the fields of `[cluster]` that apply to all clients.
@@ -57,7 +79,8 @@ pub(super) fn request_fields(
         client_timeout: form::positive_duration().or(Span::from_secs(1)) => *timeout;
         /// Where clients read, in protocols with one leader.
         routing: routing::routing(scope).or(Routing::Leader) => *usual,
-            refusal: scope.refuses(Ability::Routing);
+            refusal: scope.refuses(Ability::Routing),
+            safer: routing::SAFER;
     });
 }
 
@@ -123,21 +146,18 @@ pub(super) fn read(
     {
         pass.fail_table(why, "no `apply`");
     }
-    let cluster = protocol.map(|mut protocol| {
+    let cluster = protocol.map(|protocol| {
         let members = Members {
             scope: without_protocol,
             first: NodeId(0),
             partitions: &partitions,
             places: &places,
         };
-        protocol.settings_mut().fields(pass, &members);
+        let mut cluster = Cluster::new(protocol, client_timeout);
+        design_fields(pass, &mut cluster, &members);
         Cluster {
-            protocol: protocol
-                .family()
-                .read_extended(pass, &members)
-                .unwrap_or(protocol),
-            client_timeout,
             partitions,
+            ..cluster
         }
     });
     if let Some(cluster) = &cluster {

@@ -4,6 +4,7 @@
 use seedbed_sim::{
     CrashPolicy, DiskConfig, DiskTimes, Distribution, FailedSync, Shape, Span, Syncs,
 };
+use seedbed_storage::settings::Safer;
 
 use super::fields::{Form, Meanings, Pass, fields, form, meanings};
 use super::model::Replica;
@@ -86,7 +87,7 @@ pub(super) fn disk_fields(pass: &mut Pass<'_>, it: &mut Disk) {
         crash: crash_policy() => it.config.crash;
         /// Whether syncs can be trusted. `honest`: a completed sync makes the data durable.
         /// `lying`: syncs take their usual time and succeed, but make nothing durable.
-        syncs: form::word(SYNCS) => it.config.syncs;
+        syncs: form::word(SYNCS) => it.config.syncs, safer: Safer::OneOf(&["honest"]);
         /// What reads return after a failed sync. `stays-visible`: the new data, which will never
         /// be durable, as on ext4 and XFS. `reverts`: the last durable data, as on Btrfs.
         failed_sync: form::word(FAILED_SYNCS) => it.config.failed_sync;

@@ -3,10 +3,12 @@
 //!
 //! Each engine declares its own settings and their bounds. See [`Setting`].
 
-use seedbed_storage::{EngineKind, EngineOptions, EngineSetup, Maintenance, Setting, SettingForm};
+use seedbed_storage::settings::{self, Safer, Setting};
+use seedbed_storage::{EngineKind, EngineOptions, EngineSetup, Maintenance};
 
 use super::fields::{self, Field, Form, Meanings, Pass, fields, form, meanings};
 use super::write::inline;
+use crate::families::declared;
 
 /// The maximum number of entries between two slices of background work or between two checkpoints.
 pub(crate) const ENTRIES_MAX: u64 = 1_000_000_000;
@@ -71,50 +73,58 @@ fn kinds() -> Form<'static, EngineKind> {
 fn engine_fields(pass: &mut Pass<'_>, (kind, options): &mut Engine) {
     fields!(pass, "engine" {
         /// The storage engine.
-        kind: kinds().selector() => *kind;
+        kind: kinds().selector() => *kind, safer: Safer::Never;
     });
     if pass.is_valid("kind") {
         for setting in kind.settings() {
-            setting_field(pass, setting, kind.settings(), options);
+            match setting.traits().goes_with {
+                Some(choice) => refinement_field(pass, setting, *kind, choice, options),
+                None => declared::one(pass, Field::of(setting), setting, options),
+            }
         }
     }
 }
 
-/// Declares one of `all` the settings of an engine.
-fn setting_field(
+/// Declares a number that applies only if the engine's setting `other` is `word`.
+fn refinement_field(
     pass: &mut Pass<'_>,
-    setting: &Setting,
-    all: &[Setting],
+    setting: &Setting<EngineOptions>,
+    kind: EngineKind,
+    (other, word): (&str, &str),
     options: &mut EngineOptions,
 ) {
-    // A setting that goes with a choice has a default only once that choice is made.
-    let mut standard = EngineOptions::default();
-    let (mut about, mut refusal) = (setting.about.to_owned(), None);
-    if let Some((other, word)) = setting.goes_with
-        && let Some(selector) = all.iter().find(|it| it.name == other)
-        && let SettingForm::Word { words, set, .. } = selector.form
-        && let Some(place) = words.iter().position(|it| *it == word)
-    {
-        set(&mut standard, place);
-        about += &format!(". Only with `{other} = \"{word}\"`");
-        refusal = Some(format!("it applies only with `{other} = \"{word}\"`"));
-    }
-    let mut field = Field::new(setting.name, &about);
-    match setting.form {
-        SettingForm::Number { min, max, get, set } => {
-            let mut value = get(options);
-            field.refusal = refusal.as_deref().filter(|_| value.is_none());
-            let form = form::integer(min..=max).optional().or(get(&standard));
-            pass.field(field, form, &mut value);
-            pass.given(field.name).and(value).map(|it| set(options, it))
-        }
-        SettingForm::Flag { get, set } => pass
-            .value(field, form::flag(), Some(get(options)))
-            .map(|it| set(options, it)),
-        SettingForm::Word { words, get, set } => pass
-            .value(field, form::index(words.to_vec()), Some(get(options)))
-            .map(|it| set(options, it)),
+    let selector = kind.settings().iter().find(|known| known.name == other);
+    let (
+        Some(settings::Form::Word {
+            words, set: choose, ..
+        }),
+        &settings::Form::Number { min, max, get, set },
+    ) = (selector.map(Setting::plain_form), setting.plain_form())
+    else {
+        unreachable!("{} is not a number that goes with a word", setting.name);
     };
+    // The number has a default only once the choice is made.
+    let mut standard = EngineOptions::default();
+    choose(
+        &mut standard,
+        words().iter().position(|known| *known == word),
+    );
+    let about = &format!("{}. Only with `{other} = \"{word}\"`", setting.about);
+    let why = format!("it applies only with `{other} = \"{word}\"`");
+    let mut value = get(options);
+    let field = Field {
+        about,
+        ..Field::of(setting)
+    }
+    .only_if(value.is_some(), &why);
+    pass.field(
+        field,
+        form::integer(min..=max).optional().or(get(&standard)),
+        &mut value,
+    );
+    if pass.given(field.name).is_some() {
+        set(options, value);
+    }
 }
 
 pub(super) fn maintenance_fields(pass: &mut Pass<'_>, it: &mut Maintenance) {

@@ -1,10 +1,10 @@
 //! Request levels, which specify how many replicas must respond to a request.
 
 use super::fields::{Form, Meanings, Scope, Shape, meanings};
-use super::model::RequestLevel;
 use super::reader::Value;
 use super::write::text;
 use super::{REPLICAS_MAX, alternatives};
+use seedbed_base::kv::Level;
 
 const MEANINGS: Meanings = meanings! {
     /// One replica. For a write, a node that only keeps a hint also counts.
@@ -28,22 +28,22 @@ const MEANINGS: Meanings = meanings! {
 };
 
 /// Returns the form of a level, which is a number of replicas or a name.
-pub(crate) fn level() -> Form<'static, RequestLevel> {
+pub(crate) fn level() -> Form<'static, Level> {
     const MAX: u32 = REPLICAS_MAX as u32;
-    let names = || RequestLevel::CATALOG.iter().map(|it| it.0);
+    let names = || Level::CATALOG.iter().map(|it| it.0);
     let read = move |value: &Value<'_>| {
         if value.is_text() {
-            return value.one_of(RequestLevel::CATALOG);
+            return value.one_of(Level::CATALOG);
         }
         if !value.is_integer() {
             let names = alternatives(names());
             value.wrong_type(&format!("a number of replicas, or one of {names}"));
             return None;
         }
-        value.small(1..=MAX).map(RequestLevel::replicas)
+        value.small(1..=MAX).map(Level::replicas)
     };
-    let write = |level: &RequestLevel| match level {
-        RequestLevel::Count(count) if *level != RequestLevel::LOCAL_ONE => Some(count.to_string()),
+    let write = |level: &Level| match level {
+        Level::Count(count) => Some(count.to_string()),
         level => Some(text::quoted(&level.to_string())),
     };
     let shapes = [
@@ -54,7 +54,7 @@ pub(crate) fn level() -> Form<'static, RequestLevel> {
 }
 
 /// Returns the form of the `level` of a step or a workload, in a cluster with `copies` of each key.
-pub(super) fn request_level(copies: u32) -> Form<'static, Option<RequestLevel>> {
+pub(super) fn request_level(copies: u32) -> Form<'static, Option<Level>> {
     level()
         .checked(move |value, it| check_level(value, *it, copies))
         .optional()
@@ -64,13 +64,13 @@ pub(super) fn request_level(copies: u32) -> Form<'static, Option<RequestLevel>> 
 pub(super) fn copies_max(scope: Scope<'_>) -> u32 {
     let copies = scope
         .protocol
-        .and_then(|it| it.settings().copies_max(scope.replicas));
+        .and_then(|it| it.family().copies_max(scope.replicas));
     copies.unwrap_or(0)
 }
 
 /// Reports a level that needs more replicas than a key has. A cluster with zero copies is skipped,
 /// because that error has already been reported.
-pub(crate) fn check_level(value: &Value<'_>, level: RequestLevel, copies: u32) {
+pub(crate) fn check_level(value: &Value<'_>, level: Level, copies: u32) {
     if let Some(needed) = level.fixed_count().filter(|it| copies > 0 && *it > copies) {
         let message = format!("needs {needed} replicas, but a key has only {copies}");
         value.wrong(&message, |problem| {

@@ -1,21 +1,20 @@
 //! Reads `[[load]]` tables, which describe generated operations.
 
-use seedbed_sim::{NodeId, Span, Zipf};
+use seedbed_base::kv::Level;
+use seedbed_sim::{Span, Zipf};
 use seedbed_store::workload::Popularity;
 
 use super::fields::{Meanings, Pass, Scope, Shape, fields, form, meanings};
 use super::level::{copies_max, request_level};
-use super::model::{
-    Arrivals, Client, Keys, Load, Protocol, Routing, Spacing, Spelling, Writes, node_id,
-};
+use super::model::{Arrivals, Client, Keys, Load, Spacing, Spelling, Writes, node_id};
 use super::names::{Named, Names};
 use super::near::quoted;
 use super::node::standard_client;
 use super::reader::{Table, Value};
 use super::routing::routing;
+use crate::families::{Ability, Protocol, Routing};
 
 use super::{CLIENTS_MAX, LOAD_BYTES_MAX, LOAD_OPERATIONS_MAX, LOADS_MAX};
-use crate::families::Ability;
 use crate::families::statements::{check_key_count, statements};
 
 const LOAD_KINDS: &[(&str, Arrivals)] = &[
@@ -78,7 +77,7 @@ const VALUE_BYTES_MAX: u32 = 64 * 1024;
 const PREFIX_BYTES_MAX: usize = 64;
 
 /// Reads the workloads, and appends their clients to the existing ones. `before` is the number of
-/// nodes that precede all clients. Each workload comes with the replica that it names, if any.
+/// nodes that precede all clients.
 pub(super) fn read_loads(
     root: &Table<'_>,
     scope: Scope<'_>,
@@ -86,14 +85,13 @@ pub(super) fn read_loads(
     usual: Routing,
     clients: &mut Vec<Client>,
     names: &mut Names,
-) -> Vec<(Load, Option<NodeId>)> {
+) -> Vec<Load> {
     let mut loads = Vec::new();
     for table in root.tables("load", "a load", LOADS_MAX) {
         let (pass, mut load, mut client) =
             (&mut Pass::reading(&table), standard(), standard_client());
         (load.clients.start, client.load) = (clients.len(), Some(loads.len()));
         load_fields(pass, &mut load, &mut client, usual, scope.with(names));
-        let replica = replica_field(pass, None, scope.with(names));
         check_key_count(&table, &load);
         for number in 1..=load.clients.len() {
             let (id, name) = (
@@ -120,7 +118,7 @@ pub(super) fn read_loads(
             clients.push(client.clone());
         }
         pass.finish();
-        loads.push((load, replica));
+        loads.push(load);
     }
     loads
 }
@@ -163,7 +161,8 @@ pub(super) fn load_fields(
         /// Where its clients read.
         routing: routing(scope).or(usual) => client.routing,
             refusal: scope.refuses(Ability::Routing),
-            default: "as in `[cluster]`";
+            default: "as in `[cluster]`",
+            safer: super::routing::SAFER;
     });
     it.clients.end = it.clients.start + count;
     match &mut it.arrivals {
@@ -196,22 +195,15 @@ pub(super) fn load_fields(
     });
     operation_fields(pass, it, scope);
     limit_field(pass, it, rate);
-}
-
-/// Declares the replica that gets all of a workload's requests, and returns it.
-pub(super) fn replica_field(
-    pass: &mut Pass<'_>,
-    mut replica: Option<NodeId>,
-    scope: Scope<'_>,
-) -> Option<NodeId> {
-    let is_refused = scope.protocol.is_some_and(|it| !it.can_pin_loads());
+    let is_refused = scope
+        .protocol
+        .is_some_and(|protocol| !protocol.descriptor().models_databases);
     fields!(pass, "load" {
         /// The replica that gets all its requests, as for a step. It needs a `single-leader`,
         /// `multi-leader` or `leaderless` cluster.
-        replica: scope.replica().optional() => replica,
+        replica: scope.replica().optional() => it.replica,
             refusal: is_refused.then_some("this protocol routes the requests of a load itself");
     });
-    replica
 }
 
 /// Declares the number of operations. A `rate` that would exceed the maximum needs an explicit one.
@@ -275,7 +267,8 @@ fn operation_fields(pass: &mut Pass<'_>, it: &mut Load, scope: Scope<'_>) {
         /// In a leaderless cluster: how many replicas must answer.
         level: request_level(copies_max(scope)) => it.level,
             refusal: scope.refuses(Ability::Levels),
-            default: "as in `[cluster]`";
+            default: "as in `[cluster]`",
+            safer: Level::SAFER;
         /// What a write does. `put`: replaces the value. `increment`: adds to a counter. `add`:
         /// adds to a set. `append`: appends to a list. `type`: a client reads a text and writes it
         /// back with one more word, usually after its previous one. `increment`, `add` and `append`
@@ -353,6 +346,7 @@ fn standard() -> Load {
         deletes_percent: 0,
         missing_percent: 0,
         level: None,
+        replica: None,
         writes: Writes::Put,
         value_bytes: 0,
         statements: Vec::new(),

@@ -72,6 +72,7 @@ mod expect;
 mod fault;
 pub mod fields;
 mod format;
+pub mod intended;
 pub(crate) mod level;
 mod link;
 mod load;

@@ -10,7 +10,7 @@
 
 use std::ops::Range;
 
-pub use seedbed_base::kv::Level as RequestLevel;
+use seedbed_base::kv::Level;
 use seedbed_checkers::bounds::Bound;
 use seedbed_checkers::checkers::{CheckId, Expectation, ExpectedVerdict};
 use seedbed_checkers::history::Function;
@@ -22,15 +22,12 @@ use seedbed_storage::{EngineKind, EngineSetup};
 use seedbed_store::workload::Popularity;
 
 pub use super::change::{ChangeAction, FaultSelector, MessageSelector, TimedChange};
+use super::intended::Intended;
 pub use super::placement::Partition;
+use super::profile::limits::Model;
 pub(crate) use crate::families::Component;
-#[allow(deprecated)]
-pub use crate::families::auxiliary::ChainReads;
-pub use crate::families::{
-    Acknowledgement, Apply, Arbitration, Chain, Choice, Choose, CommitPoint, Guard, Guarded, Keep,
-    Leaderless, Level, LogKind, LongReads, Master, Order, Protocol, Reads, Retention, Rewound,
-    Routing, ServiceKind, Setup, SingleLeader, Switchover, Tables, Upstream, Wait,
-};
+use crate::families::auxiliary::ServiceKind;
+use crate::families::{Apply, Protocol, Routing, Switchover};
 use crate::nemesis::Nemesis;
 
 /// A complete scenario.
@@ -279,6 +276,23 @@ pub struct Cluster {
     pub client_timeout: Span,
     /// The partitions, in key order. Empty if every replica is responsible for all keys.
     pub partitions: Vec<Partition>,
+    /// The real system that the cluster stands for, if any.
+    pub model: Option<Model>,
+    /// The harm to keys that the design accepts.
+    pub intended: Intended,
+}
+
+impl Cluster {
+    /// Returns a cluster without partitions, which stands for no real system and accepts no harm.
+    pub fn new(protocol: Protocol, client_timeout: Span) -> Self {
+        Self {
+            protocol,
+            client_timeout,
+            partitions: Vec::new(),
+            model: None,
+            intended: Intended::default(),
+        }
+    }
 }
 
 /// The configuration of a replica.
@@ -377,7 +391,7 @@ pub struct Step {
     /// The replica or external store to contact, overriding the client's routing.
     pub replica: Option<NodeId>,
     /// The number of replicas that must respond, or `None` to use the cluster's setting.
-    pub level: Option<RequestLevel>,
+    pub level: Option<Level>,
     /// The time that a replica spends on a long read, such as a report or a backup. Zero means that
     /// the read takes no extra time.
     pub takes: Span,
@@ -425,7 +439,9 @@ pub struct Load {
     /// followed by a dot, so it sorts between two written keys.
     pub missing_percent: u32,
     /// The number of replicas that must respond, or `None` to use the cluster's setting.
-    pub level: Option<RequestLevel>,
+    pub level: Option<Level>,
+    /// The replica that gets all requests, overriding the clients' routing.
+    pub replica: Option<NodeId>,
     /// The kind of write that the workload performs.
     pub writes: Writes,
     /// The minimum length of a written value, in bytes. Each value consists of the workload's name
@@ -531,31 +547,6 @@ pub struct TimedFault {
     /// Whether later random partitions are sampled as if these faults had not happened.
     pub keep_draws: bool,
 }
-
-/// An earlier name of [`Function`].
-#[deprecated(note = "use `history::Function`, in which `Get` is `Read` and `Put` is `Write`")]
-pub type Action = Function;
-/// An earlier name of [`Order`].
-#[deprecated(note = "use `Order`")]
-pub type ApplyOrder = Order;
-/// An earlier name of [`Arbitration`].
-#[deprecated(note = "use `Arbitration`")]
-pub type Arbiter = Arbitration;
-/// An earlier name of [`Level`].
-#[deprecated(note = "use `Level`")]
-pub type ConfirmedLevel = Level;
-/// An earlier name of [`Choice`].
-#[deprecated(note = "use `Choice`")]
-pub type Followers = Choice;
-/// An earlier name of [`Popularity`].
-#[deprecated(note = "use `workload::Popularity`")]
-pub type KeyDistribution = Popularity;
-/// An earlier name of [`LogKind`].
-#[deprecated(note = "use `LogKind`")]
-pub type Log = LogKind;
-/// An earlier name of [`seedbed_sim::Power`].
-#[deprecated(note = "use `seedbed_sim::Power`")]
-pub type Stonith = seedbed_sim::Power;
 
 pub fn is_clock_fault(fault: &Fault) -> bool {
     matches!(

@@ -1,17 +1,18 @@
 //! The fields of `[[node]]` and `[[client]]`, and those that all kinds of node have.
 
 use seedbed_sim::{ClockConfig, NodeId};
+use seedbed_storage::settings::Safer;
 
 use super::apply::apply_fields;
 use super::disk::{Disk, disk_fields};
 use super::engine::storage_fields;
 use super::fields::{Form, Pass, Scope, Shape, fields, form};
-use super::model::{Client, Replica, Routing, Upstream, node_id};
+use super::model::{Client, Replica, node_id};
 use super::names::{Named, Names};
 use super::reader::Table;
 use super::routing::routing;
 use super::{CLIENTS_MAX, TEXT_BYTES_MAX};
-use crate::families::Ability;
+use crate::families::{Ability, Routing, Upstream};
 
 pub(crate) const INBOX_MAX: u32 = 1_000_000;
 
@@ -90,7 +91,7 @@ pub(super) fn node_fields(
     own_fields(pass, it);
     fields!(pass, "node" {
         /// The error of its clocks.
-        clock: clock() => it.clock;
+        clock: clock() => it.clock, safer: Safer::Lower;
     });
     replica_fields(pass, it, template);
 }
@@ -174,9 +175,10 @@ pub(super) fn client_fields(
         /// Where it reads.
         routing: routing(scope).or(usual) => it.routing,
             refusal: scope.refuses(Ability::Routing),
-            default: "as in `[cluster]`";
+            default: "as in `[cluster]`",
+            safer: super::routing::SAFER;
         /// The error of its clocks.
-        clock: clock() => it.clock;
+        clock: clock() => it.clock, safer: Safer::Lower;
     });
 }
 

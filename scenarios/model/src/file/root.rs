@@ -172,7 +172,6 @@ pub(super) fn read(
     let before = replicas.len() + services.len();
     let mut clients = node::read_clients(root, scope, before, routing, &mut names);
     let loads = load::read_loads(root, scope, before, routing, &mut clients, &mut names);
-    let (loads, load_replicas): (Vec<_>, Vec<_>) = loads.into_iter().unzip();
     auxiliary::check_stores(root, &services, &clients);
     if let Some(protocol) = scope.protocol {
         protocol.family().check_clients(root, &clients);
@@ -182,7 +181,7 @@ pub(super) fn read(
     *changes = change::read_changes(root, scope);
     let (expectations, bounds) = expect::read_expectations(root, scope, &steps, &loads);
     let is_complete = pass.finish();
-    let mut scenario = Scenario {
+    let scenario = Scenario {
         title: head.title,
         chapter: head.chapter,
         teaches: head.teaches,
@@ -207,14 +206,6 @@ pub(super) fn read(
         expectations,
         bounds,
     };
-    for (load, replica) in scenario.loads.iter().zip(load_replicas) {
-        if let Some(replica) = replica {
-            scenario
-                .cluster
-                .protocol
-                .pin_load(load.name.clone(), replica);
-        }
-    }
     if scenario.cluster.protocol.needs_program() && !root.has_errors() {
         super::disk::check_for_programs(root);
     }

@@ -4,10 +4,20 @@
 use std::mem::discriminant;
 
 use seedbed_sim::Span;
+use seedbed_storage::settings::Safer;
 
 use super::fields::{Form, Meanings, Pass, Scope, fields, form, meanings};
-use super::model::{Choice, Guard, Guarded, Routing};
-use crate::families::Ability;
+use crate::families::{Ability, Choice, Guard, Guarded, Routing};
+
+/// The strategies that can cure an incident.
+pub(super) const SAFER: Safer = Safer::Ranked(&[
+    "sticky-follower",
+    "own-data-at-leader",
+    "lag-cap",
+    "leader-after-write",
+    "token",
+    "leader",
+]);
 
 /// The strategies with their default settings, by the names used in scenario files.
 const STRATEGIES: &[(&str, Routing)] = &[
@@ -111,7 +121,7 @@ fn routing_fields(pass: &mut Pass<'_>, routing: &mut Routing) {
     let strategy = form::choice(STRATEGIES, is_same_strategy).explained(MEANINGS);
     fields!(pass, "routing" {
         /// How a client chooses the replica for a read.
-        strategy: strategy.selector() => *routing;
+        strategy: strategy.selector() => *routing, safer: SAFER;
     });
     let Some(mut it) = settings(*routing) else {
         return;
@@ -138,23 +148,23 @@ fn guard_fields(pass: &mut Pass<'_>, guard: &mut Guard) {
         Guard::AfterWrite(span) => {
             fields!(pass, "routing" {
                 /// For `leader-after-write`: how long reads go to the leader.
-                for: form::positive_duration() => *span;
+                for: form::positive_duration() => *span, safer: Safer::Higher;
             });
         }
         Guard::Token { patience, shared } => {
             fields!(pass, "routing" {
                 /// For `token`: how long a read waits at a lagging follower. With `"0s"` it does
                 /// not wait.
-                patience: form::duration() => *patience;
+                patience: form::duration() => *patience, safer: Safer::Higher;
                 /// For `token`: whether all clients of a user share one token, through a
                 /// `token-store` service.
-                shared: form::flag().or(false) => *shared;
+                shared: form::flag().or(false) => *shared, safer: Safer::Higher;
             });
         }
         Guard::LagCap { lag_max, ask_every } => {
             fields!(pass, "routing" {
                 /// For `lag-cap`: the greatest acceptable lag.
-                lag_max: form::positive_duration() => *lag_max;
+                lag_max: form::positive_duration() => *lag_max, safer: Safer::Lower;
                 /// For `lag-cap`: how often the client asks all replicas for their positions.
                 ask_every: form::positive_duration() => *ask_every, default: "a tenth of `lag_max`";
             });

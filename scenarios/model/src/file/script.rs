@@ -6,10 +6,11 @@ use seedbed_ordered::{SortedMap, SortedSet};
 use super::STEPS_MAX;
 use super::fields::{Pass, Scope, form};
 use super::level::copies_max;
-use super::model::{Load, Protocol, Step, When};
+use super::model::{Load, Step, When};
 use super::near::{nearest, quoted};
 use super::reader::{Table, Value};
 use super::step::{StatedStep, step_fields};
+use crate::families::Protocol;
 
 /// The name that refers to the previous step in file order.
 const PREVIOUS: &str = "previous";

@@ -1,5 +1,6 @@
 //! The fields of a `[[step]]`. [`script`](super::script) checks them against the other steps.
 
+use seedbed_base::kv::Level;
 use seedbed_checkers::history::{Function, Value};
 use seedbed_sim::{NodeId, Span};
 
@@ -127,7 +128,8 @@ pub(super) fn step_fields(pass: &mut Pass<'_>, it: &mut StatedStep, copies: u32,
         /// In a leaderless cluster: how many replicas must answer.
         level: request_level(copies) => step.level,
             refusal: scope.refuses(Ability::Levels),
-            default: "as in `[cluster]`";
+            default: "as in `[cluster]`",
+            safer: Level::SAFER;
         /// For `get`: how long the replica works on it, as for a report or a backup. The value is
         /// from a single moment, and the client's timeout grows by this much.
         takes: form::duration().or(Span::ZERO) => step.takes,

@@ -4,9 +4,10 @@ use seedbed_sim::{NodeId, Span};
 
 use super::SWITCHOVERS_MAX;
 use super::fields::{self, Pass, Scope, fields};
-use super::model::{Service, Switchover};
+use super::model::Service;
 use super::near::quoted;
 use super::reader::Table;
+use crate::families::Switchover;
 
 pub(super) fn read_switchovers(
     root: &Table<'_>,

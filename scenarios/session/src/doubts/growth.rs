@@ -5,7 +5,7 @@ use seedbed_checkers::bounds::Subject;
 use seedbed_checkers::checkers::Setting;
 use seedbed_checkers::history::Operation;
 use seedbed_checkers::measures::{Behind, Selection, each_read};
-use seedbed_model::families::additions::Harm;
+use seedbed_model::file::intended::Harm;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, NodeId, Span};
 use seedbed_view::view::ticks;
@@ -128,7 +128,11 @@ impl Doubts<'_> {
     fn accepts_staleness(&self, read: &Operation) -> bool {
         self.is_expected(CHECK)
             || self.is_bounded(read, OF_STALENESS)
-            || self.scenario.intends(Harm::Difference, &read.key)
+            || self
+                .scenario
+                .cluster
+                .intended
+                .accepts(Harm::Difference, &read.key)
             || replica_of(read).is_some_and(|replica| self.bounds_lag(replica))
     }
 

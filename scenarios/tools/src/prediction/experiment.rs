@@ -14,11 +14,10 @@
 //! An [`Experiment`] is split into batches, each a separate scenario, so that they can run on
 //! several threads.
 
+use seedbed_base::kv::Level;
 use seedbed_checkers::history::{Completion, Function, Operation};
 use seedbed_model::families::{self, Routing};
-use seedbed_model::file::model::{
-    Client, Cluster, Replica, RequestLevel, Scenario, Step, When, node_id,
-};
+use seedbed_model::file::model::{Client, Cluster, Replica, Scenario, Step, When, node_id};
 use seedbed_session::Keep;
 use seedbed_sim::{
     ClockConfig, Distribution, LinkRule, LinkSpec, NetworkSpec, NodeId, Seed, Span, Stream,
@@ -200,11 +199,10 @@ impl Experiment {
             replicas: replicas.collect(),
             network: self.network(quorum, roles.len()),
             steps,
-            ..Scenario::plain(Cluster {
-                protocol: families::quorums_alone(quorum.n() as u32, TIMEOUT),
-                client_timeout: TIMEOUT,
-                partitions: Vec::new(),
-            })
+            ..Scenario::plain(Cluster::new(
+                families::quorums_alone(quorum.n() as u32, TIMEOUT),
+                TIMEOUT,
+            ))
         }
     }
 
@@ -271,7 +269,7 @@ fn step(when: When, client: NodeId, (function, key): (Function, &str), replicas:
         function,
         key: key.to_owned(),
         replica: None,
-        level: Some(RequestLevel::replicas(replicas)),
+        level: Some(Level::replicas(replicas)),
         takes: Span::ZERO,
     }
 }

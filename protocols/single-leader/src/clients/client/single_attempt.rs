@@ -3,7 +3,8 @@
 use seedbed_sim::{NodeId, Outcome, Reason};
 
 use super::{Client, OpenCall};
-use crate::types::{Cx, ExtraMessage};
+use crate::node::Cx;
+use crate::types::Message;
 use seedbed_base::replication::log::Call;
 
 impl Client {
@@ -13,12 +14,11 @@ impl Client {
         if open.details.is_conditional && reason == Reason::Refused {
             return self.end(open, Outcome::Fail(reason), cx);
         }
-        if self.extensions.single_attempt {
+        if self.config.single_attempt {
             self.abandon_target(&open);
         }
         // Another copy of a write may still be in flight and be accepted.
-        let is_unknown =
-            open.is_write && (open.details.is_repeated || self.extensions.may_duplicate);
+        let is_unknown = open.is_write && (open.details.is_repeated || self.config.may_duplicate);
         self.end(
             open,
             if is_unknown {
@@ -55,8 +55,8 @@ impl Client {
 
     /// Holds a call until an arbiter has named the leader.
     pub(super) fn look_up_leader(&mut self, mut open: OpenCall, cx: &mut Cx<'_>) {
-        for arbiter in &self.extensions.arbiters {
-            cx.send_extra(*arbiter, ExtraMessage::FindLeader(open.call));
+        for arbiter in &self.config.arbiters {
+            cx.send(*arbiter, Message::FindLeader(open.call));
         }
         open.details.awaits_leader = true;
         self.calls.opens(open);

@@ -53,9 +53,10 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use seedbed_sim::{Disk, LocalInstant, Span};
 
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::settings::Planted;
-use crate::types::{Cx, Handled, Timer};
+use crate::types::Timer;
 use plan::{Plan, Work};
 use seedbed_base::replication::log::{Entry, LogIndex};
 use seedbed_storage::{Change, EngineError};

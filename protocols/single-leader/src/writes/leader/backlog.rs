@@ -1,11 +1,12 @@
 //! The time that a new leader takes to apply the entries that it received as a follower. See
-//! [`promote_after_backlog`](crate::Extensions::promote_after_backlog).
+//! [`promote_after_backlog`](crate::Settings::promote_after_backlog).
 
 use seedbed_sim::Span;
 
 use super::Leader;
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
-use crate::types::{Cx, ExtraNote, ExtraTimer, Handled};
+use crate::types::{Note, Timer};
 
 /// Sets a timer for the end of the backlog, and returns whether there is one.
 pub(super) fn begin(core: &Core, cx: &mut Cx<'_>) -> bool {
@@ -16,10 +17,10 @@ pub(super) fn begin(core: &Core, cx: &mut Cx<'_>) -> bool {
     let takes = apply
         .takes
         .saturating_mul(entries.div_ceil(apply.workers.into()));
-    let has_backlog = core.extensions.promote_after_backlog && takes > Span::ZERO;
+    let has_backlog = core.config.settings.promote_after_backlog && takes > Span::ZERO;
     if has_backlog {
-        cx.note_extra(ExtraNote::AppliesBacklog(entries));
-        cx.set_extra_timer(takes, ExtraTimer::Backlog(core.config.epoch));
+        cx.note(Note::AppliesBacklog(entries));
+        cx.set_timer(takes, Timer::Backlog(core.config.epoch));
     }
     has_backlog
 }

@@ -4,10 +4,11 @@
 use seedbed_sim::{Halt, NodeId};
 
 use super::Leader;
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::replica::{Replica, Role};
 use crate::settings::{Acknowledgement, Level, Planted, Wait};
-use crate::types::{CopyBegun, Cx, Handled, Message, Note};
+use crate::types::{CopyBegun, Message, Note};
 use crate::writes::progress::{FollowerKind, FollowerProgress};
 use seedbed_base::replication::log::{EntryId, LogIndex};
 

@@ -3,15 +3,17 @@
 use seedbed_sim::{LocalInstant, NodeId, Span};
 
 use super::Leader;
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::settings::silence_max;
-use crate::types::{Cx, ExtraNote, ExtraTimer, Handled};
+use crate::types::{Note, Timer};
 use crate::writes::progress::{FollowerProgress, Resync};
 
 impl Core {
     /// Returns how long a follower can be silent and still count as connected.
     pub(crate) fn follower_timeout(&self) -> Span {
-        self.extensions
+        self.config
+            .settings
             .follower_timeout
             .unwrap_or(silence_max(self.config.settings.heartbeat))
     }
@@ -27,7 +29,8 @@ impl FollowerProgress {
     /// Returns whether a follower that asks to join must still wait for a resynchronisation.
     pub(super) fn awaits_resync(&mut self, core: &Core, now: LocalInstant) -> bool {
         if let Some(takes) = core
-            .extensions
+            .config
+            .settings
             .resync_takes
             .filter(|_| self.resync == Resync::Needed)
         {
@@ -59,11 +62,12 @@ impl Leader {
 
     /// Returns whether too few followers are connected to accept a write, and notes each change.
     pub(super) fn lacks_followers(&mut self, core: &Core, cx: &mut Cx<'_>) -> bool {
-        let Some(needed) = core.extensions.min_followers else {
+        let Some(needed) = core.config.settings.min_followers else {
             return false;
         };
         let lag = core
-            .extensions
+            .config
+            .settings
             .min_followers_lag
             .unwrap_or(core.follower_timeout());
         let connected = self
@@ -72,10 +76,10 @@ impl Leader {
         let count = connected.count() as u64;
         let is_refusing = count < u64::from(needed);
         if std::mem::replace(&mut self.is_refusing, is_refusing) != is_refusing {
-            cx.note_extra(if is_refusing {
-                ExtraNote::TooFewFollowers(count)
+            cx.note(if is_refusing {
+                Note::TooFewFollowers(count)
             } else {
-                ExtraNote::EnoughFollowers
+                Note::EnoughFollowers
             });
         }
         is_refusing
@@ -91,7 +95,7 @@ impl Leader {
 
     /// Sets a timer for the first instant at which a follower can have timed out.
     pub(super) fn watch_followers(&self, core: &Core, cx: &mut Cx<'_>) {
-        let Some(timeout) = core.extensions.follower_timeout else {
+        let Some(timeout) = core.config.settings.follower_timeout else {
             return;
         };
         let now = cx.clock();
@@ -101,7 +105,7 @@ impl Leader {
             .max()
             .unwrap_or_default();
         let left = timeout.saturating_sub(longest) + Span::from_nanos(1);
-        cx.set_extra_timer(left, ExtraTimer::FollowerSilent(core.config.epoch));
+        cx.set_timer(left, Timer::FollowerSilent(core.config.epoch));
     }
 
     pub(crate) fn on_follower_silent(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {

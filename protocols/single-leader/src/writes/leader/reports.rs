@@ -8,9 +8,10 @@
 use seedbed_sim::{LocalInstant, Span};
 
 use super::Leader;
+use crate::node::{Cx, first_period};
 use crate::replica::core::Core;
 use crate::replica::{Replica, Role};
-use crate::types::{Cx, ExtraMessage, ExtraNote, ExtraTimer, Message, first_period};
+use crate::types::{Message, Note, Timer};
 use seedbed_base::replication::log::LogIndex;
 
 /// The number of times that a leader sends a renewal before it gives up.
@@ -19,13 +20,14 @@ const RENEWAL_ATTEMPTS: u64 = 4;
 impl Core {
     /// Returns the interval of reports if they have their own timer.
     fn report_period(&self) -> Option<Span> {
-        self.extensions
+        self.config
+            .settings
             .report_every
-            .filter(|_| self.extensions.arbiter_quorum.is_none())
+            .filter(|_| self.config.settings.arbiter_quorum.is_none())
     }
 
     fn lease_length(&self) -> Option<Span> {
-        Some(self.report_period()? + self.extensions.renewal_timeout?)
+        Some(self.report_period()? + self.config.settings.renewal_timeout?)
     }
 }
 
@@ -34,16 +36,18 @@ impl Leader {
     pub(super) fn start_reports(&self, core: &Core, cx: &mut Cx<'_>) {
         if let Some(period) = core.report_period() {
             self.report(core, cx);
-            let first = first_period(&core.extensions, period, cx);
-            cx.set_extra_timer(first, ExtraTimer::Report(core.config.epoch));
-            if core.extensions.renewal_timeout.is_some() {
-                cx.set_extra_timer(period, ExtraTimer::Lease(core.config.epoch));
+            let first = first_period(&core.config.settings, period, cx);
+            cx.set_timer(first, Timer::Report(core.config.epoch));
+            if core.config.settings.renewal_timeout.is_some() {
+                cx.set_timer(period, Timer::Lease(core.config.epoch));
             }
         }
     }
 
     pub(super) fn report_with_heartbeat(&mut self, core: &Core, cx: &mut Cx<'_>) {
-        if core.extensions.report_every.is_none() && core.extensions.arbiter_quorum.is_none() {
+        if core.config.settings.report_every.is_none()
+            && core.config.settings.arbiter_quorum.is_none()
+        {
             self.report(core, cx);
             self.review_standbys(core, cx);
         }
@@ -60,9 +64,9 @@ impl Leader {
             LogIndex::ZERO
         };
         if core.lease_length().is_some() {
-            cx.send_extra(
+            cx.send(
                 arbiter,
-                ExtraMessage::Renew {
+                Message::Renew {
                     epoch,
                     acknowledged,
                     sent_at,
@@ -90,7 +94,7 @@ impl Replica {
     /// Sends a report. A leader that has stepped down reports that instead, until a new epoch begins.
     pub(crate) fn on_report_due(&mut self, cx: &mut Cx<'_>) {
         let period = self.core.report_period().expect("reports have a timer");
-        cx.set_extra_timer(period, ExtraTimer::Report(self.core.config.epoch));
+        cx.set_timer(period, Timer::Report(self.core.config.epoch));
         match &mut self.role {
             Role::Leader(leader) => {
                 leader.report(&self.core, cx);
@@ -108,15 +112,21 @@ impl Replica {
         let lease = self.core.lease_length().expect("the leader has a lease");
         let left = lease.saturating_sub(cx.clock().since(leader.renewed_at));
         if left > Span::ZERO {
-            let timeout = self.core.extensions.renewal_timeout.unwrap_or_default();
+            let timeout = self
+                .core
+                .config
+                .settings
+                .renewal_timeout
+                .unwrap_or_default();
             if left < timeout {
                 leader.report(&self.core, cx);
             }
             let pause = Span::from_nanos(timeout.as_nanos().div_ceil(RENEWAL_ATTEMPTS));
             let next = (left.saturating_sub(timeout) + pause).min(left);
-            return cx.set_extra_timer(next, ExtraTimer::Lease(self.core.config.epoch));
+            cx.set_timer(next, Timer::Lease(self.core.config.epoch));
+            return;
         }
-        cx.note_extra(ExtraNote::LeaseExpired);
+        cx.note(Note::LeaseExpired);
         self.step_down(cx);
     }
 }

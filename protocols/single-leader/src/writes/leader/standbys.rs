@@ -3,8 +3,9 @@
 use seedbed_sim::NodeId;
 
 use super::Leader;
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
-use crate::types::{Cx, ExtraMessage, ExtraNote, Handled, Roster};
+use crate::types::{Message, Note, Roster};
 use crate::writes::progress::FollowerProgress;
 use seedbed_base::replication::log::LogIndex;
 
@@ -21,7 +22,7 @@ pub(super) struct Standbys {
 impl Standbys {
     pub(super) fn new(core: &Core) -> Option<Box<Self>> {
         let (config, replicas) = (&core.config, &core.config.settings.replicas);
-        core.extensions.in_sync.then(|| {
+        core.config.settings.in_sync.then(|| {
             Box::new(Self {
                 recorded: Roster::first(
                     config.epoch,
@@ -37,7 +38,7 @@ impl Standbys {
 
     /// Returns whether the set is too small for any write to be committed.
     pub(super) fn is_too_small(&self, core: &Core) -> bool {
-        self.recorded.followers.len() < core.extensions.min_in_sync.unwrap_or(0) as usize
+        self.recorded.followers.len() < core.config.settings.min_in_sync.unwrap_or(0) as usize
     }
 }
 
@@ -132,14 +133,14 @@ impl Leader {
             .iter()
             .filter(|it| !roster.followers.contains(it))
         {
-            cx.note_extra(ExtraNote::OutOfSync(*node));
+            cx.note(Note::OutOfSync(*node));
         }
         for node in roster
             .followers
             .iter()
             .filter(|it| !old.followers.contains(it))
         {
-            cx.note_extra(ExtraNote::InSync(*node));
+            cx.note(Note::InSync(*node));
         }
         self.advance(core, cx)
     }
@@ -155,7 +156,7 @@ impl Standbys {
     fn propose(&mut self, core: &Core, cx: &mut Cx<'_>) {
         let arbiter = core.config.arbiter().expect("a set needs an arbiter");
         let next = self.next.clone().expect("there is a set to propose");
-        cx.send_extra(arbiter, ExtraMessage::InSync(next));
+        cx.send(arbiter, Message::InSync(next));
         self.is_proposed = true;
     }
 }

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use seedbed_sim::{LocalInstant, NodeId};
 
 use super::Leader;
+use crate::node::{Cx, Handled};
 use crate::replica::core::Core;
 use crate::settings::{Planted, Wait};
-use crate::types::{Cx, Handled};
 use crate::writes::progress::{FollowerKind, FollowerProgress};
 use seedbed_base::replication::log::LogIndex;
 
@@ -19,7 +19,7 @@ impl Leader {
         core: &Core,
         reached: impl Fn(&FollowerProgress) -> LogIndex,
     ) -> Option<LogIndex> {
-        if core.extensions.membership.is_empty() || core.has_bug(Planted::CountNonVoters) {
+        if core.config.settings.membership.is_empty() || core.has_bug(Planted::CountNonVoters) {
             return None;
         }
         let durable = core.log.durable();
@@ -29,11 +29,12 @@ impl Leader {
 
     /// Returns what a majority means if voters without data enlarge it, as MongoDB's arbiters do.
     pub(super) fn wait_with_voting_arbiters(&self, core: &Core) -> Option<Wait> {
-        if !core.extensions.arbiters_vote || core.config.acknowledgement.wait != Wait::Majority {
+        if !core.config.settings.arbiters_vote || core.config.acknowledgement.wait != Wait::Majority
+        {
             return None;
         }
         let replicas: Arc<[NodeId]> = self.members().map(|follower| follower.node).collect();
-        let voters = 1 + replicas.len() + core.extensions.arbiters.len();
+        let voters = 1 + replicas.len() + core.config.settings.arbiters.len();
         Some(Wait::Any(replicas.len().min(voters / 2), replicas))
     }
 
@@ -54,7 +55,7 @@ impl Leader {
     /// Sends a new commit position at once, if clients wait for followers to apply it or the system
     /// always does so. Otherwise it travels with the next entries or heartbeat.
     pub(super) fn announce_commit(&self, core: &Core, cx: &mut Cx<'_>) {
-        if core.applies_after_commit() || core.extensions.prompt_commit_notice {
+        if core.applies_after_commit() || core.config.settings.prompt_commit_notice {
             for follower in self.members() {
                 follower.send_heartbeat(core, self.commits.committed(), cx);
             }
@@ -72,11 +73,11 @@ impl Leader {
     }
 
     /// Records the end of the log at a heartbeat, and returns whether a stalled disk suppresses it.
-    /// See [`heartbeats_need_disk`](crate::Extensions::heartbeats_need_disk).
+    /// See [`heartbeats_need_disk`](crate::Settings::heartbeats_need_disk).
     pub(super) fn check_for_disk_stall(&mut self, core: &Core) -> bool {
         let overdue = std::mem::replace(&mut self.written_at_heartbeat, core.log.written());
         // The first heartbeat comes at once, so the one after it may be too early to judge by.
-        core.extensions.heartbeats_need_disk
+        core.config.settings.heartbeats_need_disk
             && core.log.durable() < overdue
             && overdue > self.first_of_epoch
     }

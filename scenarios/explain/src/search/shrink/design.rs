@@ -18,10 +18,10 @@
 //! Every setting that is not listed on the right counts as design, so a new protocol setting is
 //! preserved until it is declared incidental.
 
+use seedbed_model::families::auxiliary::ServiceKind;
+use seedbed_model::families::{Apply, Protocol, Routing};
 use seedbed_model::file::fields;
-use seedbed_model::file::model::{
-    Apply, Partition, Protocol, Replica, Routing, Scenario, ServiceKind,
-};
+use seedbed_model::file::model::{Partition, Replica, Scenario};
 use seedbed_model::file::node::own_fields;
 use seedbed_sim::Span;
 
@@ -38,7 +38,7 @@ pub(super) struct Design {
 impl Design {
     pub(super) fn of(scenario: &Scenario) -> Self {
         let mut protocol = scenario.cluster.protocol.clone();
-        protocol.settings_mut().leave_out_sizes();
+        protocol.family_mut().leave_out_sizes();
         Self {
             protocol,
             partitions: scenario.cluster.partitions.clone(),

@@ -6,8 +6,8 @@
 
 use seedbed_checkers::checkers::story::{quote_or_nothing, shorten};
 use seedbed_checkers::history::{Function, Operation};
-use seedbed_model::families::Ability;
-use seedbed_model::file::model::{ChangeAction, Routing, Scenario, Step, TimedFault, When};
+use seedbed_model::families::{Ability, Routing};
+use seedbed_model::file::model::{ChangeAction, Scenario, Step, TimedFault, When};
 use seedbed_model::file::{self, Part};
 use seedbed_report::Violation;
 use seedbed_session::changes::{describe_assignments, describe_interception};

@@ -1,11 +1,11 @@
 //! Rewrites a run as an explicit scenario, replacing generated operations and random samples with
 //! fixed values.
 
+use seedbed_base::kv::Level;
 use seedbed_checkers::checkers::workloads::is_final;
 use seedbed_checkers::history::{Function, Operation};
-use seedbed_model::file::model::{
-    ChangeAction, Guard, Guarded, RequestLevel, Routing, Scenario, Step, TimedFault, When,
-};
+use seedbed_model::families::{Guard, Guarded, Routing};
+use seedbed_model::file::model::{ChangeAction, Scenario, Step, TimedFault, When};
 use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{
@@ -148,7 +148,7 @@ fn step(scenario: &Scenario, operation: &Operation, sent: &[MessageSent]) -> Ste
 
 /// Returns the replica that the load of `client` names, if any.
 fn pinned_replica(scenario: &Scenario, client: NodeId) -> Option<NodeId> {
-    scenario.replica_of_load(&scenario.loads[scenario.client(client)?.load?])
+    scenario.loads[scenario.client(client)?.load?].replica
 }
 
 /// Returns the first scripted step that requests this operation.
@@ -160,7 +160,7 @@ fn scripted<'a>(scenario: &'a Scenario, operation: &Operation, client: NodeId) -
 
 /// Returns the request's consistency level, which determines how many replicas had to respond.
 /// Histories do not record the level, so it is taken from the script or the workload.
-fn level(scenario: &Scenario, operation: &Operation, client: NodeId) -> Option<RequestLevel> {
+fn level(scenario: &Scenario, operation: &Operation, client: NodeId) -> Option<Level> {
     let load = scenario
         .loads
         .iter()

@@ -189,7 +189,10 @@ pub(super) fn without_node(scenario: &Scenario, id: NodeId) -> Option<Scenario> 
         timed.faults.retain_mut(|fault| survives(fault, id));
     }
     without.faults.retain(|timed| !timed.faults.is_empty());
-    without.cluster.protocol.settings_mut().forget(id);
+    for load in &mut without.loads {
+        load.replica.take_if(|replica| *replica == id);
+    }
+    without.cluster.protocol.family_mut().forget(id);
     parse_among(
         Protocols::of(&without),
         "shrunk.toml",

@@ -4,9 +4,10 @@
 use std::rc::Rc;
 
 use seedbed_checkers::history::Function;
+use seedbed_model::families::Routing;
 use seedbed_model::families::auxiliary::simplify;
 use seedbed_model::file::fields::{self, Pass};
-use seedbed_model::file::model::{Replica, Routing, Scenario, Step};
+use seedbed_model::file::model::{Replica, Scenario, Step};
 use seedbed_model::file::node::{own_fields, shared_fields};
 use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{Distribution, Fault, LinkKind, LinkSpec, MessageFate, NodeId, Span};
@@ -82,10 +83,10 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
         Box::new(|it| set(&mut it.cluster.client_timeout, Span::from_secs(1))),
     ];
     let protocol = &scenario.cluster.protocol;
-    let exists = |number: &usize| protocol.clone().settings_mut().simplify(*number).is_some();
+    let exists = |number: &usize| protocol.clone().family_mut().simplify(*number).is_some();
     for number in (0..).take_while(exists) {
         all.push(Box::new(move |it| {
-            it.cluster.protocol.settings_mut().simplify(number) == Some(true)
+            it.cluster.protocol.family_mut().simplify(number) == Some(true)
         }));
     }
     let rest: Vec<Change> = vec![

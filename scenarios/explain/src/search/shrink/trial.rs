@@ -4,7 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::Function;
-use seedbed_model::file::model::{Client, Routing, Scenario, Step, When};
+use seedbed_model::families::Routing;
+use seedbed_model::file::model::{Client, Scenario, Step, When};
 use seedbed_report::Report;
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{NodeId, Seed, Span};

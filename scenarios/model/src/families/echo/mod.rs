@@ -9,38 +9,32 @@ mod transaction;
 use bytes::Bytes;
 use seedbed_base::inspect::{Held, Inspect, Rest, Role, Status};
 use seedbed_base::kv::{CausalContext, Content, Operation, Reply, Request};
-use seedbed_base::settings::{Setting, settings};
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{
     Context, Datum, Disk, Halt, Kind, NodeId, Outcome, Payload, Process, Reason, RequestId, Span,
     SyncTicket, stable_hash,
 };
+use seedbed_storage::settings;
 
-use super::{Ability, Configuration, Descriptor, Family, Protocol, declared};
+use super::{Ability, Descriptor, Family, Protocol, declared};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::Scenario;
 
-/// The settings of the echo protocol, which determine how many other replicas receive updates.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Settings {
-    copies: u64,
-    partial: bool,
+settings! {
+    /// The settings of the echo protocol, which determine how many other replicas receive updates.
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct Settings {}
+
+    /// how many of the other replicas are told of a write
+    copies: u64 = 1_000, number(0..=1_000);
+    /// whether a replica that is not told need not know
+    partial: bool = false, flag();
 }
 
-const SETTINGS: &[Setting<Settings>] = settings! {
-    /// how many of the other replicas are told of a write
-    copies: number(0..=1_000);
-    /// whether a replica that is not told need not know
-    partial: flag();
-};
-
 pub(super) fn standard() -> Settings {
-    Settings {
-        copies: 1_000,
-        partial: false,
-    }
+    Settings::default()
 }
 
 impl Family for Settings {
@@ -59,9 +53,7 @@ impl Family for Settings {
         let key = |access: &Operation| String::from_utf8_lossy(access.key()).into_owned();
         Ok(accesses.iter().map(key).collect())
     }
-}
 
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, _: &Members<'_>) {
         declared::plain(pass, SETTINGS, self, &standard());
     }

@@ -44,8 +44,8 @@ fn milestone<N>(note: &Note<N>, name: Name<'_>) -> Option<String> {
     };
     let name = &|it| name(members.outer(it));
     match note {
-        LowerNote::SingleLeader(note) => match note.basic() {
-            Some(Replication::Elected { epoch, .. }) if epoch.0 > 1 => {
+        LowerNote::SingleLeader(note) => match note {
+            Replication::Elected { epoch, .. } if epoch.0 > 1 => {
                 Some(format!("becomes the leader in epoch {epoch}"))
             }
             _ => single_leader::Node::milestone(note, name),

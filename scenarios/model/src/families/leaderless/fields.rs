@@ -1,15 +1,13 @@
 //! The forms of the leaderless settings that consist of more than a single value.
 
 use seedbed_leaderless::rings::members;
-use seedbed_leaderless::{
-    Change, EXTENSIONS, Extensions, Maintenance, Replication, Restore, SETTINGS, Speculation,
-};
+use seedbed_leaderless::{Change, Maintenance, Replication, Restore, SETTINGS, Speculation};
 use seedbed_sim::{NodeId, Span};
 
-use super::{Settings, copies_max, site_names, standard, with_sites};
+use super::{Settings, site_names, standard, with_sites};
 use crate::families::declared;
 use crate::file::fields::{Form, Pass, Scope, Shape, fields, form};
-use crate::file::level::check_level;
+use crate::file::level::{check_level, level};
 use crate::file::model::Replica;
 use crate::file::near::quoted;
 use crate::file::reader::Value;
@@ -18,37 +16,24 @@ use crate::file::write::text;
 /// The maximum number of membership changes.
 const CHANGES_MAX: usize = 100;
 
-pub(super) fn base_fields(pass: &mut Pass<'_>, settings: &mut Settings, scope: Scope<'_>) {
+pub(super) fn setting_fields(pass: &mut Pass<'_>, settings: &mut Settings, scope: Scope<'_>) {
+    drop_stale_factors(settings, scope.replicas);
     declared::all(
         pass,
         SETTINGS,
         settings,
         &standard(),
         &|pass, field, it| match field.name {
+            "read" => pass.field(field, level(), &mut it.read),
+            "write" => pass.field(field, level(), &mut it.write),
             "speculative_retry" => pass.field(field, speculation(), &mut it.speculative_retry),
             "anti_entropy_every" => pass.field(field, period(), &mut it.anti_entropy_every),
             "membership" => pass.field(field, changes(it.cluster_per_site, scope), &mut it.changes),
             "restore" => pass.field(field, restores(scope), &mut it.restores),
-            name => unreachable!("{name} has no form"),
-        },
-    );
-}
-
-pub(super) fn extension_fields(
-    pass: &mut Pass<'_>,
-    it: &mut Extensions,
-    base: &Settings,
-    scope: Scope<'_>,
-) {
-    let (settings, standard) = (with_sites(base, scope.replicas), Extensions::default());
-    *it = fitted(it, scope.replicas);
-    declared::all(
-        pass,
-        EXTENSIONS,
-        it,
-        &standard,
-        &|pass, field, it| match field.name {
-            "replication" => pass.field(field, factors(&settings, scope), &mut it.replication),
+            "replication" => {
+                let placed = with_sites(it, scope.replicas);
+                pass.field(field, factors(&placed, scope), &mut it.replication);
+            }
             "repair" => pass.field(
                 field,
                 commands("a repair", repair_fields, scope),
@@ -62,17 +47,20 @@ pub(super) fn extension_fields(
             name => unreachable!("{name} has no form"),
         },
     );
-    let has_replicas = |it| *settings.copy_counts(it).start() > 0;
-    if let Some(value) = pass.given("replication")
-        && has_replicas(&standard)
-        && !has_replicas(it)
-    {
-        let expected = "at least one copy in a site that has members, at all times";
-        value.fail("leaves the keys without a replica", expected);
-    }
-    for (name, level) in [("read", base.read), ("write", base.write)] {
+    let mut placed = with_sites(settings, scope.replicas);
+    for (name, level) in [("read", settings.read), ("write", settings.write)] {
         if let Some(value) = pass.given(name) {
-            check_level(&value, level, copies_max(base, it, scope.replicas));
+            check_level(&value, level, *placed.copy_counts().end());
+        }
+    }
+    if let Some(value) = pass.given("replication")
+        && *placed.copy_counts().start() == 0
+    {
+        // A ring that is empty whatever the factors has been reported already.
+        placed.replication.clear();
+        if *placed.copy_counts().start() > 0 {
+            let expected = "at least one copy in a site that has members, at all times";
+            value.fail("leaves the keys without a replica", expected);
         }
     }
 }
@@ -213,7 +201,11 @@ fn factors<'a>(settings: &'a Settings, scope: Scope<'a>) -> Form<'a, Vec<Replica
     const OF: &str = "replication factors, such as `{ site = \"eu\", copies = 3 }`";
     let factor = form::table(
         "a replication factor",
-        Replication::new(None, 1),
+        Replication {
+            at: Span::ZERO,
+            site: None,
+            copies: 1,
+        },
         move |pass, it| {
             let write = |it: &u32| Some(text::quoted(site_names(scope.replicas)[*it as usize]));
             let site = Form::new(
@@ -295,7 +287,10 @@ fn commands<'a>(
     scope: Scope<'a>,
 ) -> Form<'a, Vec<Maintenance>> {
     const OF: &str = "tables, such as `{ at = \"1s\", replica = \"replica-1\" }`";
-    let blank = Maintenance::new(Span::ZERO, None);
+    let blank = Maintenance {
+        at: Span::ZERO,
+        node: None,
+    };
     form::table(what, blank, move |pass, it| declare(pass, it, scope)).array(OF, CHANGES_MAX)
 }
 
@@ -317,19 +312,21 @@ fn cleanup_fields(pass: &mut Pass<'_>, it: &mut Maintenance, scope: Scope<'_>) {
     });
 }
 
-/// Returns the extensions, dropping the replication factors if they refer to a site that no longer
-/// has replicas. This happens when shrinking removes sites.
-pub(super) fn fitted(extensions: &Extensions, replicas: &[Replica]) -> Extensions {
+/// Drops the replication factors if they refer to a site that has no replicas. This happens when
+/// shrinking removes sites.
+pub(super) fn drop_stale_factors(settings: &mut Settings, replicas: &[Replica]) {
     let names = site_names(replicas);
-    let exists = |site: u32| names.get(site as usize).is_some_and(|it| !it.is_empty());
-    let mut fitted = extensions.clone();
-    if !extensions
+    let exists = |site: u32| {
+        names
+            .get(site as usize)
+            .is_some_and(|name| !name.is_empty())
+    };
+    if !settings
         .replication
         .iter()
-        .filter_map(|it| it.site)
+        .filter_map(|factor| factor.site)
         .all(exists)
     {
-        fitted.replication.clear();
+        settings.replication.clear();
     }
-    fitted
 }

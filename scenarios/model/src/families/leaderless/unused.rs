@@ -2,18 +2,13 @@
 
 use seedbed_base::kv::Level;
 use seedbed_checkers::history::Function;
-use seedbed_leaderless::{Conflicts, Extensions, Hints, ReadsAsk, Settings};
+use seedbed_leaderless::{Conflicts, Hints, ReadsAsk, Settings};
 use seedbed_sim::Span;
 
 use crate::families::unused::{UnusedSettings, performs};
 use crate::file::model::Scenario;
 
-pub(super) fn add(
-    settings: &Settings,
-    extensions: &Extensions,
-    scenario: &Scenario,
-    unused: &mut UnusedSettings,
-) {
+pub(super) fn add(settings: &Settings, scenario: &Scenario, unused: &mut UnusedSettings) {
     unused.add_at_replicas(
         scenario,
         "maintenance",
@@ -71,7 +66,7 @@ pub(super) fn add(
     });
     add(!deletes, &["tombstone_grace"], "nothing is deleted");
     add(
-        extensions.replication.iter().any(|it| it.at == Span::ZERO),
+        settings.replication.iter().any(|it| it.at == Span::ZERO),
         &["copies"],
         "`replication` gives the number of copies from the start",
     );

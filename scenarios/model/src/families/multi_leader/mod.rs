@@ -3,7 +3,6 @@
 //! Every replica without a site is a leader. Within a site, the first replica is the leader and the
 //! others follow it.
 
-mod extended;
 mod unused;
 
 use bytes::Bytes;
@@ -12,18 +11,14 @@ use seedbed_checkers::history::SetMerge;
 use seedbed_crdt::crdt::DataType;
 use seedbed_multi_leader::handler::Handler;
 use seedbed_multi_leader::topology::{Rewiring, Shape, Topology};
-use seedbed_multi_leader::{
-    Config, Conflicts, Extensions, Home, Message, Note, Planted, SETTINGS, WritesAt,
-};
+use seedbed_multi_leader::{Config, Conflicts, Home, Message, Note, Planted, SETTINGS, WritesAt};
 use seedbed_sim::{NodeId, SimDisk, Span};
 use seedbed_view::view::ClusterShape;
 
-use self::extended::Extended;
-use super::extended::Extension;
 use super::mechanisms::{self, Circumstances, Sentences};
 use super::unused::UnusedSettings;
 use super::wiring::{MESH_MAX, Wiring};
-use super::{Ability, Configuration, Descriptor, Family, Protocol, declared};
+use super::{Ability, Descriptor, Family, Protocol, declared};
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::fields::{self, Form, Pass, Scope, fields, form};
@@ -31,8 +26,7 @@ use crate::file::model::Scenario;
 use crate::file::reader::Value;
 use crate::file::write::text;
 
-pub(super) use seedbed_multi_leader::Node;
-pub use seedbed_multi_leader::Settings;
+pub(super) use seedbed_multi_leader::{Node, Settings};
 
 /// The maximum number of links, home leader assignments or link changes.
 const ITEMS_MAX: usize = 1_000;
@@ -113,6 +107,7 @@ impl Family for Settings {
             // Two editors can insert the same text. This is allowed under every
             // conflict rule, so that a scenario can compare the rules.
             allows_repeated_values: true,
+            models_databases: true,
             ..Descriptor::DEFAULT
         }
     }
@@ -155,16 +150,6 @@ impl Family for Settings {
         unused::add(&configured(self, scenario), scenario, unused);
     }
 
-    fn read_extended(&self, pass: &mut Pass<'_>, members: &Members<'_>) -> Option<Protocol> {
-        Extended::read(self, pass, members)
-    }
-
-    fn extended(&self) -> Option<Protocol> {
-        Some(Extended::new(self).into_protocol())
-    }
-}
-
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         let leaders = Leaders::new(members.scope);
         declared::all(
@@ -195,7 +180,16 @@ impl Configuration for Settings {
     }
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        Extensions::default().fixed_setting(self, new)
+        let Protocol::MultiLeader(new) = new else {
+            return None;
+        };
+        if self.follows != new.follows {
+            Some("which replicas lead, because each leader numbers its own writes")
+        } else if self.evicts() != new.evicts() {
+            Some("whether it evicts leaders, because only such a cluster stores its grants")
+        } else {
+            declared::fixed(SETTINGS, self, new)
+        }
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
@@ -215,10 +209,7 @@ impl Configuration for Settings {
     }
 
     fn leave_out_sizes(&mut self) {
-        self.report_every = Span::ZERO;
-        self.request_timeout = Span::ZERO;
-        self.buffer_max = 0;
-        self.log_max = 0;
+        declared::reset_sizes(SETTINGS, self, &standard());
     }
 
     fn forget(&mut self, node: NodeId) {
@@ -367,8 +358,9 @@ impl Hosted for Node {
     }
 
     fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
-        let parts = Extended::parts(&scenario.cluster.protocol);
-        let (settings, extensions) = parts.expect("a multi-leader scenario");
+        let Protocol::MultiLeader(settings) = &scenario.cluster.protocol else {
+            unreachable!("the scenario is not multi-leader");
+        };
         let settings = Settings {
             planted,
             ..configured(settings, scenario)
@@ -379,13 +371,7 @@ impl Hosted for Node {
             let found = known.iter().find(|it| it.0 == site && !site.is_empty());
             found.map_or(NO_SITE, |it| it.1)
         };
-        let mut nodes = settings.nodes();
-        if let Some(timeout) = extensions.evict_after {
-            nodes = nodes.evicting_after(timeout);
-        }
-        if extensions.revision_trees {
-            nodes = nodes.with_revision_trees();
-        }
+        let nodes = settings.nodes();
         let replicas = scenario.replicas.iter();
         let replicas = replicas.map(|it| nodes.replica(it.storage.clone()));
         let clients = scenario.clients.iter().zip(0..);

@@ -67,8 +67,7 @@ use super::checks::Checks;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
 use super::{
-    Ability, Configuration, Descriptor, Family, Harness, Protocol, STOPPED_READING, UNREPEATABLE,
-    declared,
+    Ability, Descriptor, Family, Harness, Protocol, STOPPED_READING, UNREPEATABLE, declared,
 };
 use crate::file::Protocols;
 use crate::file::cluster::Members;
@@ -166,9 +165,7 @@ impl Family for Settings {
             }
         }
     }
-}
 
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         declared::plain(pass, SETTINGS, self, &standard());
         self.server_fields(pass, members);
@@ -184,11 +181,15 @@ impl Configuration for Settings {
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
-        let setting = SETTINGS[settings::DESIGN_COUNT..].get(number)?;
+        // The other settings define the test.
+        let setting = SETTINGS
+            .iter()
+            .filter(|setting| setting.traits().is_size)
+            .nth(number)?;
         Some(setting.take_over(self, &standard()))
     }
 
     fn leave_out_sizes(&mut self) {
-        (0..).map_while(|number| self.simplify(number)).count();
+        declared::reset_sizes(SETTINGS, self, &standard());
     }
 }

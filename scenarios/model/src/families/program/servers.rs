@@ -3,6 +3,7 @@
 use seedbed_ordered::SortedSet;
 use seedbed_programs::{Adapter, AdapterKind, HttpRequest, Network, ServerProcess, Servers, Sign};
 use seedbed_sim::{NodeId, Span};
+use seedbed_storage::settings::Safer;
 
 use super::node::{Config, Cx};
 use super::settings::{Settings, Workload};
@@ -203,7 +204,7 @@ fn process_fields(pass: &mut Pass<'_>, it: &mut Process, members: &Members<'_>) 
 fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
     fields!(pass, "adapter" {
         /// The protocol. With `program`, the adapter is the node that `--bin` names.
-        kind: form::word(KINDS).selector() => it.kind;
+        kind: form::word(KINDS).selector() => it.kind, safer: Safer::Never;
     });
     let [is_redis, is_etcd, is_http] =
         [AdapterKind::Redis, AdapterKind::Etcd, AdapterKind::Http].map(|kind| it.kind == kind);
@@ -228,9 +229,11 @@ fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
         /// For `etcd`: whether a member answers reads without asking a majority.
         serializable: form::flag().or(false) => it.serializable, when: is_etcd;
         /// For `postgresql`: whether single reads go to the primary, or to the adapter's own node.
-        reads: form::word(READS).or(false) => it.reads_locally, when: is_postgresql;
+        reads: form::word(READS).or(false) => it.reads_locally, when: is_postgresql,
+            safer: Safer::Never;
         /// For `postgresql`: the level that its transactions ask for. The `isolation` of `[cluster]` is the level that is checked.
-        isolation: form::word(LEVELS).or(usual_level) => level, when: is_postgresql;
+        isolation: form::word(LEVELS).or(usual_level) => level, when: is_postgresql,
+            safer: Safer::Ranked(&["read-committed", "repeatable-read"]);
         /// For `http`: the request that reads `{key}`, or the whole set.
         read: request("read", read) => it.read, required: "a request", default: "*required* for `http`", when: is_http;
         /// For `http`: the request that writes `{value}` to `{key}`, or adds it to the set.

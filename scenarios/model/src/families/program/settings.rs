@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use seedbed_base::settings::{Form, Setting, settings};
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_programs::{Adapter, Record, Records};
 use seedbed_sim::Span;
+use seedbed_storage::setting_table;
+use seedbed_storage::settings::{Form, Safer, Setting};
 
 use super::servers::{CommandStep, Process};
 use super::topology::Topology;
@@ -70,7 +71,7 @@ impl Settings {
         match SETTINGS
             .iter()
             .find(|it| it.name == setting)
-            .map(|it| &it.form)
+            .map(Setting::plain_form)
         {
             Some(Form::Word { words, .. }) => words(),
             _ => Vec::new(),
@@ -175,16 +176,14 @@ impl Default for Settings {
     }
 }
 
-/// The number of settings at the start of [`SETTINGS`] that define the test. Shrinking keeps them.
-pub(super) const DESIGN_COUNT: usize = 5;
-
-pub(super) const SETTINGS: &[Setting<Settings>] = settings! {
+pub(super) const SETTINGS: &[Setting<Settings>] = setting_table! {
     /// the requests that the program serves, and the guarantee that is checked
     workload: word(WORKLOADS);
     /// the neighbours that `broadcast` suggests to each node
-    topology: word(Topology::ALL);
+    topology: word(Topology::ALL).safer(Safer::Never);
     /// the level against which transactions are checked
-    isolation: word(Vec::from_iter(IsolationLevel::ALL.iter().map(|it| (it.name(), *it))));
+    isolation: word(Vec::from_iter(IsolationLevel::ALL.iter().map(|it| (it.name(), *it))))
+        .safer(Safer::Ranked(&["read-committed", "repeatable-read"]));
     /// the time from the end of the faults until the final requests. Without it, that is 10 s for sets,
     /// counters and `kafka`, and 1 s for other workloads
     rest: optional_duration();
@@ -193,9 +192,9 @@ pub(super) const SETTINGS: &[Setting<Settings>] = settings! {
     /// changes. `mixed`: `kill` or `power`, at random. `simple`: like `kill`, but only while the node waits
     crashes: word(CRASHES);
     /// how many keys a load uses at a time
-    key_count: number(1..=10_000);
+    key_count: number(1..=10_000).size();
     /// the most reads and writes in a generated transaction
-    transaction_length_max: number(1..=100);
+    transaction_length_max: number(1..=100).size();
     /// the number of writes after which a load replaces a key
-    writes_per_key_max: number(1..=1_000_000_000);
+    writes_per_key_max: number(1..=1_000_000_000).size();
 };

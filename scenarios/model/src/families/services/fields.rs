@@ -7,6 +7,7 @@ use seedbed_services::{
     Settings, Slo, Store, Version,
 };
 use seedbed_sim::Span;
+use seedbed_storage::settings::Safer;
 use toml_edit::Key;
 
 use super::read::{self, LIST_MAX, RECORDS_MAX, contradict};
@@ -150,7 +151,7 @@ pub(super) fn service(pass: &mut Pass<'_>, it: &mut Service, schemas: &[Schema])
             => it.keeps_unknown_fields,
             default: "kept for Protobuf, otherwise dropped";
         /// The version of the code at the start.
-        version: form::integer(1..=VERSION_MAX) => it.version;
+        version: form::integer(1..=VERSION_MAX) => it.version, safer: Safer::Either;
         /// The number of instances at the start.
         instances: form::integer(1..=NODES_MAX) => it.instances;
         /// The number of requests that one instance runs at once. A worker stays busy while its
@@ -205,11 +206,11 @@ pub fn policy(pass: &mut Pass<'_>, it: &mut Policy) {
     let longest = |backoff: Span| backoff.saturating_mul(10);
     fields!(pass, "policy" {
         /// The time after which a caller abandons an attempt. The work may still be done.
-        timeout: form::positive_duration() => it.timeout;
+        timeout: form::positive_duration() => it.timeout, safer: Safer::Either;
         /// The time after which a caller abandons a call, with all its attempts.
         deadline: form::positive_duration().optional() => it.deadline, default: "none";
         /// The number of attempts after the first.
-        retries: form::integer(0..=100) => it.retries;
+        retries: form::integer(0..=100) => it.retries, safer: Safer::Either;
         /// The delay before the first retry. It doubles with each further one.
         backoff: form::duration() => it.backoff;
         /// The longest delay before a retry. Unless it is set, it is ten times `backoff`.
@@ -295,7 +296,8 @@ pub(super) fn store(pass: &mut Pass<'_>, it: &mut Store, schemas: &[Schema]) {
         shards: form::integer(1..=NODES_MAX) => shards;
         /// The time for which the store recognises a repeated effect and skips it.
         idempotency_keys: form::positive_duration().optional() => it.idempotency_keys,
-            default: "none";
+            default: "none",
+            safer: Safer::Higher;
         /// Whether an effect must happen once for each key, instead of once for each request and
         /// key. Idempotency keys then ignore the request too.
         effects_per_key: form::flag() => it.has_effects_per_key;
@@ -354,7 +356,8 @@ pub(super) fn generated(pass: &mut Pass<'_>, it: &mut Generated) {
         /// statement.
         count: form::integer(1..=count_max) => it.count,
             required: "the number of records",
-            values: "1 to 100,000";
+            values: "1 to 100,000",
+            safer: Safer::Higher;
         /// The text before each key's number.
         prefix: form::text(KEY_BYTES_MAX) => it.prefix;
         /// The record, in JSON.
@@ -390,12 +393,12 @@ pub(super) fn broker(pass: &mut Pass<'_>, it: &mut Broker) {
             default: "one, with the broker's name";
         /// The way in which messages are kept. `queue`: each is deleted once it is acknowledged.
         /// `log`: they stay in order in partitions, and each consumer has an offset.
-        kind: form::word(&[("queue", false), ("log", true)]) => it.is_log;
+        kind: form::word(&[("queue", false), ("log", true)]) => it.is_log, safer: Safer::Never;
         /// The number of partitions of each topic of a log. One instance reads a partition at a
         /// time.
         partitions: form::integer(1..=1_000) => it.partitions;
         /// The age at which a message is deleted, whether or not it was consumed.
-        retention: form::positive_duration() => it.retention;
+        retention: form::positive_duration() => it.retention, safer: Safer::Either;
         /// The number of messages that a queue holds for one consumer. Further ones are rejected.
         capacity: form::integer(1..=SIZE_MAX) => it.capacity;
         /// Whether messages survive a restart of the broker.

@@ -56,7 +56,7 @@ use super::layers::Outline;
 use super::mechanisms::{Circumstances, Sentences};
 use super::unused::{UnusedSettings, initial_data_returns};
 use super::wiring::Wiring;
-use super::{Ability, Configuration, Descriptor, Family, NodeGroup, Protocol};
+use super::{Ability, Descriptor, Family, NodeGroup, Protocol};
 use crate::file::Protocols;
 use crate::file::cluster::Members;
 use crate::file::diagnostic::Problem;
@@ -68,8 +68,7 @@ use crate::file::write::text;
 
 pub use fields::policy as policy_fields;
 pub use nodes::client_version;
-pub(super) use seedbed_services::Node;
-pub use seedbed_services::Settings;
+pub(super) use seedbed_services::{Node, Settings};
 
 /// Returns the default settings.
 pub(super) fn standard() -> Settings {
@@ -232,9 +231,7 @@ impl Family for Settings {
             },
         )
     }
-}
 
-impl Configuration for Settings {
     fn fields(&mut self, _: &mut Pass<'_>, _: &Members<'_>) {}
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {

@@ -236,7 +236,7 @@ pub(super) fn wiring(settings: &Settings) -> Wiring {
     }
 }
 
-/// See [`Configuration::fixed_setting`](crate::families::Configuration::fixed_setting).
+/// See [`Family::fixed_setting`](crate::families::Family::fixed_setting).
 pub(super) fn fixed(old: &Settings, new: &Settings) -> Option<&'static str> {
     let services = || old.services.iter().zip(&new.services);
     let stores = || old.stores.iter().zip(&new.stores);

@@ -37,7 +37,7 @@ const SIMPLIFICATIONS: &[fn(&mut Settings, usize)] = &[
     },
 ];
 
-/// See [`Configuration::simplify`](crate::families::Configuration::simplify).
+/// See [`Family::simplify`](crate::families::Family::simplify).
 pub(super) fn simplify(settings: &mut Settings, number: usize) -> Option<bool> {
     let mut simpler = settings.clone();
     // The last entry goes first, so that the others keep their indexes.

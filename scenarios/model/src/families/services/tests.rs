@@ -160,7 +160,7 @@ fn a_written_or_inlined_scenario_needs_no_files() {
 #[test]
 fn every_simplification_leaves_a_scenario_that_can_be_written() {
     let (mut scenario, mut number, mut changes) = (parse(EXAMPLE), 0, 0);
-    while let Some(has_changed) = scenario.cluster.protocol.settings_mut().simplify(number) {
+    while let Some(has_changed) = scenario.cluster.protocol.family_mut().simplify(number) {
         if has_changed {
             assert_eq!(parse(&file::write(&scenario)), scenario);
             changes += 1;

@@ -4,6 +4,7 @@
 
 use seedbed_sim::NodeId;
 use seedbed_single_leader::{Acknowledgement, CommitPoint, Level, Upstream, Wait};
+use seedbed_storage::settings::Safer;
 
 use super::upstream::refuse_to_wait;
 use crate::file::REPLICAS_MAX;
@@ -80,7 +81,8 @@ fn rule_fields(
 ) {
     fields!(pass, "acknowledgement" {
         /// The followers to wait for.
-        wait: form::variant(&waits(followers)[1..]).explained(MEANINGS).selector() => it.wait;
+        wait: form::variant(&waits(followers)[1..]).explained(MEANINGS).selector() => it.wait,
+            safer: Safer::Ranked(&["majority", "all"]);
     });
     let (mut count, mut of, refusal) = match &it.wait {
         Wait::Nobody => return,
@@ -103,19 +105,23 @@ fn rule_fields(
         /// For `any` and `first`: how many followers.
         count: form::count(of.len().max(1)).shaped(&any_count) => count,
             refusal: refusal,
-            values: "integer, up to the length of `of`";
+            values: "integer, up to the length of `of`",
+            safer: Safer::Higher;
         /// How far the write must get on a follower. `received`: into memory. `written`: into its
         /// file. `durable`: synced. `applied`: visible to readers. If the leader can change,
         /// followers apply only what enough of them hold durably, so `applied` takes an extra round
         /// trip.
-        level: form::word(Level::CATALOG).or(Level::default()) => it.level;
+        level: form::word(Level::CATALOG).or(Level::default()) => it.level,
+            safer: Safer::Ranked(&["written", "durable", "applied"]);
         /// When readers at the leader see the write. `when-confirmed`: once the followers have
         /// confirmed it. `at-once`: before it is acknowledged, although a failure of the leader can
         /// still undo it.
-        commit: form::word(CommitPoint::CATALOG).or(CommitPoint::default()) => it.commit;
+        commit: form::word(CommitPoint::CATALOG).or(CommitPoint::default()) => it.commit,
+            safer: Safer::OneOf(&["when-confirmed"]);
         /// How long the oldest write may wait before the leader continues alone, until followers
         /// catch up. If unset, writes keep waiting, and new ones are refused once 4,096 wait.
-        fall_back_after: form::positive_duration().optional() => it.fall_back_after;
+        fall_back_after: form::positive_duration().optional() => it.fall_back_after,
+            safer: Safer::Higher;
     });
     if let Wait::Any(needed, candidates) | Wait::First(needed, candidates) = &mut it.wait {
         if of.is_empty() && !pass.has("of") {

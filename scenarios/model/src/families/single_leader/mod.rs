@@ -2,7 +2,7 @@
 //! single value, and rules that involve several settings.
 
 mod acknowledgement;
-mod extended;
+mod membership;
 mod nodes;
 mod promises;
 mod retention;
@@ -11,33 +11,53 @@ mod upstream;
 
 use seedbed_checkers::checkers::{Expectation, ExpectedVerdict};
 use seedbed_sim::{NodeId, Span};
-use seedbed_single_leader::extended::{MESSAGE_KINDS, NOTE_KINDS};
-use seedbed_single_leader::{Election, Extensions, Reads, SETTINGS, Wait};
+use seedbed_single_leader::{Election, Keep, Message, Note, Reads, SETTINGS, Wait};
+use seedbed_storage::settings::Safer;
 use seedbed_view::view::MainPicture;
 
-use self::extended::Extended;
 pub(super) use self::nodes::keeps_whole_log;
 use super::checks::Promise;
-use super::extended::Extension;
 use super::mechanisms::{self, Circumstances, Sentences};
 use super::unused::UnusedSettings;
-use super::{
-    Ability, Apply, Configuration, Descriptor, Family, Keep, Order, Protocol, Upstream, declared,
-};
+use super::{Ability, Apply, Descriptor, Family, Order, Protocol, Upstream, declared};
 use crate::file::PHI_MAX;
 use crate::file::cluster::Members;
 use crate::file::fields::{Form, Meanings, Pass, fields, form, meanings};
 use crate::file::model::Scenario;
 use crate::file::near::quoted;
-use crate::file::reader::Table;
+use crate::file::reader::{Table, Value};
 
-pub(super) use extended::{check_requirements, parts};
-pub use seedbed_single_leader::Settings;
-pub(super) use seedbed_single_leader::extended::Node;
+pub(super) use seedbed_single_leader::{Node, Settings};
 
 /// Returns the default settings, which apply if a file specifies none.
 pub(super) fn standard() -> Settings {
     Settings::default()
+}
+
+/// Returns the settings of a protocol, if it has a single leader.
+pub(super) fn settings_of(protocol: &Protocol) -> Option<&Settings> {
+    match protocol {
+        Protocol::SingleLeader(settings) => Some(settings),
+        _ => None,
+    }
+}
+
+/// Reports each setting of `cluster` that needs something which the file lacks. Some need arbiters,
+/// which are read after the cluster.
+pub(super) fn check_needs(cluster: &Value<'_>, settings: &Settings, arbiters: Vec<NodeId>) {
+    let (count, value) = (arbiters.len(), |name| cluster.clone().inner(name));
+    let settings = Settings {
+        arbiters,
+        ..settings.clone()
+    };
+    declared::check_needs(SETTINGS, &settings, &standard(), &|name| Some(value(name)));
+    if let Some(quorum) = settings.arbiter_quorum
+        && (quorum as usize > count || settings.election.is_some())
+    {
+        value("arbiter_quorum").out_of_place(&format!(
+            "it needs at least that many arbiters, and a quorum of {quorum} among {count} can never fail over"
+        ));
+    }
 }
 
 impl Family for Settings {
@@ -77,8 +97,8 @@ impl Family for Settings {
                 _ => None,
             },
             main_settings: &["acknowledgement", "reads", "election"],
-            message_kinds: MESSAGE_KINDS,
-            note_kinds: NOTE_KINDS,
+            message_kinds: Message::KINDS,
+            note_kinds: Note::KINDS,
             periodic_kinds: &[
                 "heartbeat",
                 "append-ok",
@@ -98,6 +118,7 @@ impl Family for Settings {
             elects: self.election.is_some(),
             counts_replicas: self.election.is_some()
                 || matches!(self.acknowledgement.wait, Wait::Majority | Wait::All),
+            models_databases: true,
             ..Descriptor::DEFAULT
         }
     }
@@ -130,14 +151,6 @@ impl Family for Settings {
         Some(nodes::awaited(scenario, leader, names))
     }
 
-    fn read_extended(&self, pass: &mut Pass<'_>, members: &Members<'_>) -> Option<Protocol> {
-        Extended::read(self, pass, members)
-    }
-
-    fn extended(&self) -> Option<Protocol> {
-        Some(Extended::new(self).into_protocol())
-    }
-
     fn upstreams(&self) -> &[Upstream] {
         &self.upstreams
     }
@@ -149,9 +162,7 @@ impl Family for Settings {
     fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
         unused::add(self, scenario, unused);
     }
-}
 
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         let (scope, partitions) = (members.scope, members.partitions);
         if let Some(first) = partitions.first().and_then(|it| it.replicas.first()) {
@@ -161,7 +172,7 @@ impl Configuration for Settings {
             leader: members.first,
             ..standard()
         };
-        declared::all(
+        declared::unchecked(
             pass,
             SETTINGS,
             self,
@@ -188,6 +199,7 @@ impl Configuration for Settings {
                     pass.field(field, rule, &mut it.acknowledgement);
                 }
                 "retention" => pass.field(field, retention::retention(), &mut it.retention),
+                "membership" => pass.field(field, membership::changes(scope), &mut it.membership),
                 name => unreachable!("{name} has no form"),
             },
         );
@@ -208,10 +220,25 @@ impl Configuration for Settings {
         if let Some(table) = pass.table() {
             check_apply(table, self, scope.replicas.iter().map(|it| it.apply));
         }
+        if let Some(value) = pass.given("membership") {
+            membership::check(&value, self, scope);
+            if !partitions.is_empty() {
+                value.out_of_place("each [[partition]] has fixed members");
+            }
+        }
     }
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        Extensions::default().fixed_setting(self, new)
+        let Protocol::SingleLeader(new) = new else {
+            return None;
+        };
+        if self.election.is_some() != new.election.is_some() {
+            Some("whether it holds elections, because the epochs in its logs depend on that")
+        } else if self.arbiter_quorum.is_some() != new.arbiter_quorum.is_some() {
+            Some("whether it has an `arbiter_quorum`, because the arbiters' votes depend on that")
+        } else {
+            declared::fixed(SETTINGS, self, new)
+        }
     }
 
     fn simplify(&mut self, number: usize) -> Option<bool> {
@@ -233,8 +260,7 @@ impl Configuration for Settings {
     }
 
     fn leave_out_sizes(&mut self) {
-        self.heartbeat = Span::ZERO;
-        self.checkpoint_every = 0;
+        declared::reset_sizes(SETTINGS, self, &standard());
         if let Some(election) = &mut self.election {
             election.timeout = Span::ZERO;
         }
@@ -254,6 +280,7 @@ impl Configuration for Settings {
 
     fn forget(&mut self, node: NodeId) {
         self.upstreams.retain(|it| it.upstream != node);
+        self.membership.retain(|it| it.node != node);
     }
 }
 
@@ -290,12 +317,13 @@ fn election(heartbeat: Span) -> Form<'static, (Election, Option<u32>)> {
             /// A replica calls an election after one to two timeouts without hearing from the
             /// leader. Use several heartbeats.
             timeout: form::positive_duration() => it.timeout,
-                required: "a duration, such as \"500ms\"";
+                required: "a duration, such as \"500ms\"",
+                safer: Safer::Either;
             /// The threshold of a phi accrual detector, as for an arbiter.
-            phi: form::integer(1..=PHI_MAX).optional() => *phi;
+            phi: form::integer(1..=PHI_MAX).optional() => *phi, safer: Safer::Higher;
             /// Whether a replica first asks if it could win, so that one returning from a partition
             /// does not unseat a healthy leader.
-            pre_vote: form::flag() => it.pre_vote;
+            pre_vote: form::flag() => it.pre_vote, safer: Safer::Higher;
         });
         if it.timeout <= heartbeat {
             let expected =

@@ -6,28 +6,33 @@ use bytes::Bytes;
 use seedbed_base::inspect::LogStatus;
 use seedbed_base::replication::log::ReplicatedLog;
 use seedbed_sim::{Invariant, LinkKind, MessageFate, NodeId, SimDisk, stable_hash};
-use seedbed_single_leader::extended::{self, Either};
 use seedbed_single_leader::{
-    Acknowledgement, Arbitration, Config, Group, Level, Node, Note, Outside, Planted, Settings,
-    Wait, parking,
+    Acknowledgement, Arbitration, Config, Group, Keep, Level, Node, Note, Outside, Planted,
+    Settings, Wait, parking,
 };
 
-use super::Keep;
-use super::parts;
+use super::settings_of;
 use crate::cluster::Hosted;
-use crate::families::ServiceKind;
+use crate::families::auxiliary::ServiceKind;
 use crate::file::model::{self, Scenario};
 
 /// Returns the first key and the settings of each partition.
 fn partitions(scenario: &Scenario, planted: Planted) -> Vec<(Bytes, Settings)> {
-    let (model, extensions) =
-        parts(&scenario.cluster.protocol).expect("the scenario has a single leader");
-    let arbiter = arbiter(scenario).filter(|_| !extensions.arbiters_vote);
+    let model = settings_of(&scenario.cluster.protocol).expect("the scenario has a single leader");
+    let arbiter = arbiter(scenario).filter(|_| !model.arbiters_vote);
+    let appoints = |id: &NodeId| {
+        scenario
+            .service(*id)
+            .is_some_and(|service| service.kind.appoints())
+    };
     let common = Settings {
         arbitration: arbiter,
         phi: arbiter.map_or(model.phi, |it| it.phi),
         client_timeout: scenario.cluster.client_timeout,
         outside: outside(scenario),
+        arbiters: scenario.node_ids().filter(appoints).collect(),
+        may_duplicate: (model.single_attempt || model.min_followers.is_some())
+            && may_duplicate(scenario),
         planted,
         ..model.clone()
     };
@@ -109,6 +114,10 @@ pub(super) fn awaited(scenario: &Scenario, leader: NodeId, names: &[String]) -> 
 
 impl Hosted for Node {
     type Planted = Planted;
+
+    fn optional_invariants(scenario: &Scenario) -> Vec<Invariant<Self>> {
+        crate::families::invariants::single_leader(scenario)
+    }
 
     fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
         let partitions = partitions(scenario, planted);
@@ -223,74 +232,7 @@ fn may_duplicate(scenario: &Scenario) -> bool {
             .any(|it| matches!(it.fate, MessageFate::Duplicate(_)))
 }
 
-/// Sessions run these nodes, whether or not a file has extensions.
-impl Hosted for extended::Node {
-    type Planted = Planted;
-
-    fn optional_invariants(scenario: &Scenario) -> Vec<Invariant<Self>> {
-        crate::families::invariants::single_leader(scenario)
-    }
-
-    fn configs(scenario: &Scenario, planted: Planted) -> Vec<extended::Config> {
-        let (_, extensions) =
-            parts(&scenario.cluster.protocol).expect("the scenario has a single leader");
-        let mut it = extensions.into_owned();
-        let appoints = |id: &NodeId| scenario.service(*id).is_some_and(|it| it.kind.appoints());
-        it.arbiters = scenario.node_ids().filter(appoints).collect();
-        it.may_duplicate =
-            (it.single_attempt || it.min_followers.is_some()) && may_duplicate(scenario);
-        let extensions = Arc::new(it);
-        let extend = |basic| extended::Config::new(basic, Arc::clone(&extensions));
-        Node::configs(scenario, planted)
-            .into_iter()
-            .map(extend)
-            .collect()
-    }
-
-    fn suspects(by: NodeId, note: &extended::Note) -> Option<NodeId> {
-        Node::suspects(by, note.basic()?)
-    }
-
-    fn log_on_disk(disk: &mut SimDisk) -> Option<LogStatus> {
-        Node::log_on_disk(disk)
-    }
-
-    fn acknowledges(scenario: &Scenario, names: &[String]) -> String {
-        Node::acknowledges(scenario, names)
-    }
-
-    fn acknowledges_under(scenario: &Scenario, leader: NodeId, names: &[String]) -> String {
-        Node::acknowledges_under(scenario, leader, names)
-    }
-
-    fn is_same_config(a: &extended::Config, b: &extended::Config) -> bool {
-        a == b
-    }
-
-    fn is_evidence(note: &extended::Note) -> bool {
-        note.basic().is_some_and(Node::is_evidence)
-    }
-
-    fn note_mark(note: &extended::Note) -> Option<crate::cluster::NoteMark> {
-        note.basic().and_then(Node::note_mark)
-    }
-
-    fn milestone(note: &extended::Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {
-        match note {
-            Either::Basic(note) => Node::milestone(note, name),
-            Either::Extra(note) => Some(note.sentence(name)),
-        }
-    }
-
-    fn tell(note: &extended::Note, names: &[String]) -> String {
-        match note {
-            Either::Basic(note) => Node::tell(note, names),
-            Either::Extra(note) => note.sentence(|node| &names[node.index()]),
-        }
-    }
-}
-
 /// Returns whether a scenario has a single leader that never discards old entries.
 pub(in crate::families) fn keeps_whole_log(scenario: &Scenario) -> bool {
-    parts(&scenario.cluster.protocol).is_some_and(|it| it.0.retention.keep == Keep::Everything)
+    settings_of(&scenario.cluster.protocol).is_some_and(|it| it.retention.keep == Keep::Everything)
 }

@@ -3,7 +3,7 @@
 
 use seedbed_checkers::history::Function;
 use seedbed_sim::{Fault, NodeId, Span};
-use seedbed_single_leader::{Extensions, Guard, Keep, Level, Reads, Routing, Settings, Wait};
+use seedbed_single_leader::{Guard, Keep, Level, Reads, Routing, Settings, Wait};
 use seedbed_storage::EngineKind;
 
 use crate::families::checks::Promise;
@@ -97,7 +97,7 @@ pub(super) fn caveats(settings: &Settings, scenario: &Scenario) -> Vec<String> {
 
 /// Warns of a partition that divides the replicas, but forgets an arbiter that a profile has added.
 fn arbiter_on_both_sides(scenario: &Scenario) -> Option<String> {
-    scenario.model()?;
+    scenario.cluster.model.as_ref()?;
     let is_apart = |id: &NodeId| scenario.service(*id).is_some() && scenario.host_of(*id).is_none();
     let mut faults = scenario.faults.iter().flat_map(|it| &it.faults);
     let omitted = faults.find_map(|fault| {
@@ -123,7 +123,7 @@ impl Scenario {
     /// Returns whether the cluster has one leader, and every read is meant for it.
     #[doc(hidden)]
     pub fn reads_only_at_leader(&self) -> bool {
-        super::parts(&self.cluster.protocol).is_some()
+        super::settings_of(&self.cluster.protocol).is_some()
             && first_direct_read(self).is_none()
             && first_direct_load(self).is_none()
             && routes_to_leader(self)
@@ -145,12 +145,12 @@ impl Scenario {
 /// Warns that a scripted fault meets the same point between two heartbeats at every seed, if that
 /// hides a second or more of a failover's spread.
 pub(super) fn fixed_phase(scenario: &Scenario) -> Option<String> {
-    let (settings, extensions) = super::parts(&scenario.cluster.protocol)?;
-    let period = extensions.report_every.unwrap_or(settings.heartbeat);
+    let settings = super::settings_of(&scenario.cluster.protocol)?;
+    let period = settings.report_every.unwrap_or(settings.heartbeat);
     let matters = has_failover(settings, scenario)
         && !scenario.faults.is_empty()
         && period >= Span::from_secs(1);
-    (matters && !extensions.random_phases).then(|| {
+    (matters && !settings.random_phases).then(|| {
         format!(
             "each fault comes at the same point between two heartbeats at every seed, so a real \
              failover can differ by up to {period}; `random_phases = true` varies that point"
@@ -158,8 +158,8 @@ pub(super) fn fixed_phase(scenario: &Scenario) -> Option<String> {
     })
 }
 
-fn has(scenario: &Scenario, flag: fn(&Extensions) -> bool) -> bool {
-    super::parts(&scenario.cluster.protocol).is_some_and(|(_, it)| flag(&it))
+fn has(scenario: &Scenario, flag: fn(&Settings) -> bool) -> bool {
+    super::settings_of(&scenario.cluster.protocol).is_some_and(flag)
 }
 
 /// Returns the first load that reads at a replica of its own choice.
@@ -167,7 +167,7 @@ fn first_direct_load(scenario: &Scenario) -> Option<&Load> {
     scenario
         .loads
         .iter()
-        .find(|it| it.reads_percent > 0 && scenario.replica_of_load(it).is_some())
+        .find(|it| it.reads_percent > 0 && it.replica.is_some())
 }
 
 fn has_failover(settings: &Settings, scenario: &Scenario) -> bool {

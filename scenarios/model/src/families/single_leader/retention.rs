@@ -2,6 +2,7 @@
 //! segment_bytes = 16384 }`.
 
 use seedbed_single_leader::{Keep, Retention};
+use seedbed_storage::settings::Safer;
 
 use crate::file::engine::ENTRIES_MAX;
 use crate::file::fields::{Form, Meanings, Pass, fields, form, meanings};
@@ -55,13 +56,14 @@ fn retention_fields(pass: &mut Pass<'_>, it: &mut Retention) {
             fields!(pass, "retention" {
                 /// For `slots`: a size limit. A follower that needs more loses its slot and takes a
                 /// copy of the state.
-                at_most_bytes: form::integer(1..=BYTES_MAX).optional() => *at_most_bytes;
+                at_most_bytes: form::integer(1..=BYTES_MAX).optional() => *at_most_bytes,
+                    safer: Safer::Either;
             });
         }
         Keep::Entries(count) | Keep::Bytes(count) => {
             fields!(pass, "retention" {
                 /// Required for `entries` and `bytes`: how many.
-                count: form::integer(0..=max) => *count, required: expected;
+                count: form::integer(0..=max) => *count, required: expected, safer: Safer::Higher;
             });
         }
     }

@@ -3,7 +3,7 @@
 use seedbed_sim::Span;
 use seedbed_single_leader::{Keep, Settings};
 
-use crate::families::ServiceKind;
+use crate::families::auxiliary::ServiceKind;
 use crate::families::unused::UnusedSettings;
 use crate::file::model::Scenario;
 

@@ -35,13 +35,12 @@ use super::layers::{Outline, copies};
 use super::mechanisms::{Circumstances, Sentences};
 use super::unused::{UnusedSettings, initial_data_returns};
 use super::wiring::Wiring;
-use super::{Ability, Configuration, Descriptor, Family, Protocol};
+use super::{Ability, Descriptor, Family, Protocol, declared};
 use crate::file::cluster::Members;
 use crate::file::fields::Pass;
 use crate::file::model::Scenario;
 
-pub(super) use seedbed_transactions::Node;
-pub use seedbed_transactions::Settings;
+pub(super) use seedbed_transactions::{Node, Settings};
 
 /// The number of initial keys that shrinking tries to remove one at a time.
 const SHRUNK_KEYS_MAX: usize = 32;
@@ -164,9 +163,7 @@ impl Family for Settings {
     fn unused_settings(&self, _: &Scenario, unused: &mut UnusedSettings) {
         settings::add_unused(self, unused);
     }
-}
 
-impl Configuration for Settings {
     fn fields(&mut self, pass: &mut Pass<'_>, members: &Members<'_>) {
         settings::setting_fields(pass, self, members.scope);
     }
@@ -192,12 +189,7 @@ impl Configuration for Settings {
     }
 
     fn leave_out_sizes(&mut self) {
-        self.initial.clear();
-        self.lock_timeout = Span::ZERO;
-        self.vacuum_interval = Span::ZERO;
-        self.vote_timeout = Span::ZERO;
-        self.in_doubt_timeout = Span::ZERO;
-        self.fetch_interval = Span::ZERO;
+        declared::reset_sizes(SETTINGS, self, &standard());
     }
 
     fn forget(&mut self, node: NodeId) {

@@ -115,15 +115,11 @@ fn read_splits(value: &Value<'_>, replica_count: usize) -> Option<Vec<Bytes>> {
     Some(splits)
 }
 
-/// See [`Configuration::fixed_setting`](crate::families::Configuration::fixed_setting).
+/// See [`Family::fixed_setting`](crate::families::Family::fixed_setting).
 pub(super) fn fixed(old: &Settings, new: &Settings) -> Option<&'static str> {
     let commit = |it: &Settings| (it.commit, it.coordinator, it.timestamp_source());
-    if old.initial != new.initial {
-        Some("its initial keys, because they are stored only once")
-    } else if old.copies != new.copies {
-        Some("its copies, because the members of a group are fixed")
-    } else if old.splits != new.splits {
-        Some("its splits, because nothing would move the data")
+    if let Some(what) = declared::fixed(SETTINGS, old, new) {
+        Some(what)
     } else if commit(old) != commit(new) {
         Some(
             "its commit protocol, coordinator or timestamps, because stored votes and versions depend on them",

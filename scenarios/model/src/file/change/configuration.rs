@@ -160,6 +160,6 @@ fn fixed_setting(old: &Scenario, new: &Scenario) -> Option<&'static str> {
     } else if replicas().any(|(a, b)| a.disk != b.disk || a.disk_times != b.disk_times) {
         Some("the disk of a replica, except through a disk fault")
     } else {
-        protocol.settings().fixed_setting(&new.cluster.protocol)
+        protocol.family().fixed_setting(&new.cluster.protocol)
     }
 }

@@ -1,12 +1,12 @@
 //! Derives the other designs of a scenario from the declarations of its settings.
 //!
 //! Each setting contributes its other keywords, the opposite flag, or a tenfold amount, in the
-//! [direction](super::directions) that makes it safer. A setting that nodes, clients, loads or
+//! [direction](Safer) that makes it safer. A setting that nodes, clients, loads or
 //! steps override is changed in all those places at once.
 
+use seedbed_storage::settings::Safer;
 use toml_edit::{DocumentMut, Item, Value};
 
-use super::directions::Safer;
 use super::options::{applicable_fields, child, current, expanded, shortened};
 use super::values::typed;
 use crate::families::unused::UnusedSettings;
@@ -60,7 +60,7 @@ struct Use {
 /// come first.
 pub fn alternatives(text: &str, scenario: &Scenario) -> Vec<Alternative> {
     // Only the written form shows the values that a profile gives to plain settings.
-    let text = match scenario.model() {
+    let text = match scenario.cluster.model {
         Some(_) => write(scenario),
         None => text.to_owned(),
     };
@@ -70,7 +70,7 @@ pub fn alternatives(text: &str, scenario: &Scenario) -> Vec<Alternative> {
         let head = setting.name.split('.').next().unwrap_or_default();
         let is_unused = (unused.iter())
             .any(|it| it.node.is_none() && [head, &setting.name].contains(&&*it.name));
-        let safer = Safer::of(setting.field.name);
+        let safer = setting.field.safer;
         let mut values = choices(&setting, safer.unwrap_or(Safer::Either));
         values.extend((setting.name == CLOCKS).then(String::new));
         let choice_count = values.len();
@@ -137,7 +137,7 @@ fn design_name(path: &[String], field: &FieldDoc, is_stated: bool) -> Option<Str
     if !array.is_empty() && inner == ["clock"] {
         return is_stated.then(|| CLOCKS.to_owned());
     }
-    let has_direction = Safer::of(field.name).is_some();
+    let has_direction = field.safer.is_some();
     let is_design = match array {
         "" | "node" if MACHINE_TABLES.contains(&head) => {
             has_direction && (is_stated || array.is_empty())
@@ -150,12 +150,7 @@ fn design_name(path: &[String], field: &FieldDoc, is_stated: bool) -> Option<Str
     };
     // The shorthand of a table already offers the values of its selector.
     let is_repeated = field.syntax.is_selector && !is_stated;
-    let is_excluded = |name: &str| Safer::of(name) == Some(Safer::Never);
-    if !is_design
-        || is_repeated
-        || field.section == "profile"
-        || is_excluded(head)
-        || is_excluded(field.name)
+    if !is_design || is_repeated || field.section == "profile" || field.safer == Some(Safer::Never)
     {
         return None;
     }

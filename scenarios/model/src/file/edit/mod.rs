@@ -15,7 +15,6 @@
 //! ordinary reader checks that text, so an invalid value gets the same message as in a file.
 
 mod alternatives;
-mod directions;
 mod options;
 mod values;
 

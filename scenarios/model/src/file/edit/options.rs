@@ -107,7 +107,9 @@ pub fn options_among(protocols: Protocols, text: &str) -> Vec<SettingView> {
     };
     let mut views = lister.list();
     if let Some(system) = scenario
-        .model()
+        .cluster
+        .model
+        .as_ref()
         .and_then(|_| profile::System::of(protocols, text))
     {
         // Only the written form shows the values that the profile gives to plain settings.

@@ -1,5 +1,6 @@
 //! The documentation of a declared field, for the book, the JSON Schema and the lab.
 
+use seedbed_storage::settings::Safer;
 use toml_edit::Value;
 
 use super::Field;
@@ -67,6 +68,8 @@ pub(crate) struct FieldDoc {
     pub(crate) is_required: bool,
     /// Whether the rest of the file rules out the field.
     pub(crate) is_refused: bool,
+    /// See [`Field::safer`].
+    pub(crate) safer: Option<Safer>,
 }
 
 impl FieldDoc {
@@ -82,6 +85,7 @@ impl FieldDoc {
             syntax: syntax.clone(),
             is_required: false,
             is_refused: field.refusal.is_some(),
+            safer: field.safer,
         }
     }
 

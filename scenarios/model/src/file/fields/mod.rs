@@ -22,6 +22,7 @@ pub(crate) mod form;
 mod scope;
 
 use seedbed_ordered::SortSlice;
+use seedbed_storage::settings::{Safer, Setting};
 
 pub(crate) use self::doc::{FieldDoc, Meanings, Shape, meanings, sentence};
 pub(crate) use self::form::Form;
@@ -78,6 +79,8 @@ pub(crate) struct Field<'a> {
     pub(crate) refusal: Option<&'a str>,
     /// Whether this kind of table has the field. By default, it has.
     pub(crate) when: Option<bool>,
+    /// The changes that can make a design safer, if the field is part of the design.
+    pub(crate) safer: Option<Safer>,
 }
 
 impl<'a> Field<'a> {
@@ -86,6 +89,14 @@ impl<'a> Field<'a> {
             name,
             about,
             ..Self::default()
+        }
+    }
+
+    /// Returns the field of a protocol's or an engine's setting.
+    pub(crate) fn of<O>(setting: &Setting<O>) -> Self {
+        Self {
+            safer: setting.traits().safer,
+            ..Self::new(setting.name, setting.about)
         }
     }
 

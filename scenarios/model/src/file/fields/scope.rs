@@ -3,9 +3,9 @@
 use seedbed_sim::{Kind, NodeId, Span};
 
 use super::{Form, Shape, form};
-use crate::families::Ability;
+use crate::families::{Ability, Protocol};
 use crate::file::KEY_BYTES_MAX;
-use crate::file::model::{Protocol, Replica};
+use crate::file::model::Replica;
 use crate::file::names::Names;
 use crate::file::reader::Value;
 use crate::file::write::{Writer, text};

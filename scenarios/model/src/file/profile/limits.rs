@@ -1,6 +1,10 @@
 //! The limits that a model of a real system puts on a run's answers.
 
+use seedbed_checkers::checkers::CATALOG;
+
 use crate::file::Scenario;
+use crate::file::TEXT_BYTES_MAX;
+use crate::file::fields::{Pass, fields, form};
 
 /// The measures that depend on a check, by parts of their names.
 const MEASURES: [(&str, &[&str]); 3] = [
@@ -12,10 +16,28 @@ const MEASURES: [(&str, &[&str]); 3] = [
     ),
 ];
 
+/// The maximum length of each list in a [`Model`].
+const LIMITS_MAX: usize = 10_000;
+
+/// The real system that a cluster stands for, and the limits of the model.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Model {
+    of: String,
+    caveats: Vec<String>,
+    withheld: Vec<Withheld>,
+}
+
+/// A check whose verdict would not apply to the real system.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Withheld {
+    check: &'static str,
+    reason: String,
+}
+
 impl Scenario {
     /// Returns the sentences that must accompany any result, if the scenario models a real system.
     pub fn caveats(&self) -> Vec<String> {
-        let Some(model) = self.model() else {
+        let Some(model) = &self.cluster.model else {
             return Vec::new();
         };
         let withheld = model.withheld.iter().map(|it| match it.check {
@@ -51,7 +73,9 @@ impl Scenario {
         };
         Some(
             &self
-                .model()?
+                .cluster
+                .model
+                .as_ref()?
                 .withheld
                 .iter()
                 .find(|it| covers(it.check))?
@@ -67,4 +91,28 @@ impl Scenario {
             .find(|it| it.1.iter().any(|part| measure.contains(part)));
         self.why_withheld(check.map_or("all", |it| it.0))
     }
+}
+
+pub(crate) fn model_fields(pass: &mut Pass<'_>, it: &mut Model) {
+    let withheld = form::table("a withheld check", Withheld::default(), withheld_fields);
+    fields!(pass, "model" {
+        /// The system's name and version.
+        of: form::sentence(TEXT_BYTES_MAX) => it.of, required: "the name of a system";
+        /// Sentences that every report includes.
+        caveats: form::sentence(TEXT_BYTES_MAX).array("sentences", LIMITS_MAX).or(Vec::new())
+            => it.caveats;
+        /// The checks that get no verdict.
+        withheld: withheld.array("tables", LIMITS_MAX).or(Vec::new()) => it.withheld;
+    });
+}
+
+fn withheld_fields(pass: &mut Pass<'_>, it: &mut Withheld) {
+    let checks = Vec::from_iter(CATALOG.iter().map(|it| it.name).chain(["all", "safety"]));
+    fields!(pass, "withheld" {
+        /// The check that is reported as undecided.
+        check: form::keyword(&checks) => it.check, required: "the name of a check",
+            values: "a check's name, `all`, or `safety` for all but availability and liveness";
+        /// The reason that reports give.
+        reason: form::sentence(TEXT_BYTES_MAX) => it.reason, required: "why it gets no verdict";
+    });
 }

@@ -11,7 +11,7 @@
 //! position of `like`, so an error in one points there. Errors in a configuration quote no line,
 //! because it may hold a password.
 
-mod limits;
+pub(crate) mod limits;
 mod merge;
 mod text;
 

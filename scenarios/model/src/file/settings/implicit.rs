@@ -7,8 +7,8 @@ use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value};
 
 use super::Place;
 use super::document::{entries, get, insert, text_of};
-use crate::families::Protocol;
-use crate::file::model::{Replica, Routing};
+use crate::families::{Protocol, Routing};
+use crate::file::model::Replica;
 use crate::file::{Protocols, REPLICAS_MAX, disk, engine, fields, link, routing};
 
 /// Replaces `replicas = 3` with a `[[node]]` for each replica.

@@ -1,10 +1,11 @@
 //! Tests the parsing of chains and their masters.
 
-use seedbed_chain::Reads;
+use seedbed_chain::{Reads, Settings as Chain};
 use seedbed_sim::Span;
 
 use super::{read, told};
-use crate::file::model::{Chain, Master, Protocol, ServiceKind};
+use crate::families::Protocol;
+use crate::families::auxiliary::{Master, ServiceKind};
 use crate::file::write;
 
 const CHAIN: &str = r#"schema = 1

@@ -1,7 +1,10 @@
 //! Tests that one declaration is all that a field needs.
 
+use seedbed_storage::settings::Safer;
+
+use super::every_field::{examples, grammar_of};
 use crate::file::diagnostic::Grammar;
-use crate::file::fields::{self, Pass, fields, form};
+use crate::file::fields::{self, Pass, Shape, fields, form};
 use crate::file::format::Format;
 use crate::file::reader::Table;
 use crate::file::{parse_with, reference, schema};
@@ -53,4 +56,21 @@ fn one_declaration_reads_validates_writes_and_documents_a_field() {
     assert!(page.contains(row), "{page}");
     let schema = schema::table_schema(&format.tables["a kettle"]);
     assert_eq!(schema["properties"]["litres"]["maximum"], 9);
+}
+
+#[test]
+fn every_safer_keyword_is_a_value_of_its_field() {
+    let mut checked = 0;
+    for (name, text) in examples() {
+        let tables = grammar_of(name, text).tables;
+        for field in tables.iter().flat_map(|table| &table.fields) {
+            if let Some(Safer::Ranked(safer) | Safer::OneOf(safer)) = field.safer {
+                let words = Shape::words(&field.syntax.shapes);
+                let unknown = safer.iter().find(|word| !words.contains(word));
+                assert_eq!(unknown, None, "{} in {name}", field.name);
+                checked += 1;
+            }
+        }
+    }
+    assert!(checked > 0);
 }

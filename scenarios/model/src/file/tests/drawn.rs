@@ -3,10 +3,14 @@
 use seedbed_checkers::bounds::{self, Bound, Measured, Subject};
 use seedbed_checkers::history::Function;
 use seedbed_sim::{ClockConfig, DiskConfig, DiskTimes, Distribution, NodeId, Power, Span};
-use seedbed_storage::{self as storage, EngineOptions, EngineSetup, Maintenance, SettingForm};
+use seedbed_single_leader::{Arbitration, Choose, Keep, Retention};
+use seedbed_storage::settings::Form;
+use seedbed_storage::{self as storage, EngineOptions, EngineSetup, Maintenance};
 use seedbed_store::workload::Popularity;
 
 use super::writing::Draw;
+use crate::families::auxiliary::ServiceKind;
+use crate::families::{Apply, LongReads, Protocol, Routing};
 use crate::file::model::*;
 
 impl Draw {
@@ -134,14 +138,21 @@ impl Draw {
             if self.chance() {
                 continue;
             }
-            match setting.form {
-                SettingForm::Number { min, max, set, .. } => {
-                    set(&mut options, self.one_of(&[min, max, (min + max) / 2]));
+            match *setting.plain_form() {
+                Form::Number { min, max, set, .. } => {
+                    set(
+                        &mut options,
+                        Some(self.one_of(&[min, max, (min + max) / 2])),
+                    );
                 }
-                SettingForm::Flag { set, .. } => set(&mut options, self.chance()),
-                SettingForm::Word { words, set, .. } => {
-                    set(&mut options, self.below(words.len() as u64) as usize);
+                Form::Flag { set, .. } => set(&mut options, self.chance()),
+                Form::Word { words, set, .. } => {
+                    set(
+                        &mut options,
+                        Some(self.below(words().len() as u64) as usize),
+                    );
                 }
+                _ => panic!("no engine has {setting:?}"),
             }
         }
         // The drawn protocols refuse an engine that never syncs.
@@ -187,6 +198,7 @@ impl Draw {
             };
             let reads_percent = self.below(101) as u32;
             loads.push(Load {
+                replica: None,
                 name,
                 clients: first..clients.len(),
                 arrivals: match self.below(3) {

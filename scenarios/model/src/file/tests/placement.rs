@@ -3,7 +3,8 @@
 use seedbed_sim::NodeId;
 
 use super::{SMALL, read, told};
-use crate::file::model::{Partition, Protocol};
+use crate::families::Protocol;
+use crate::file::model::Partition;
 
 const BOTH: &str = r#"
 [[partition]]

@@ -12,10 +12,9 @@ use seedbed_sim::{
 use seedbed_store::workload::Popularity;
 
 use super::{SMALL, read, small_with, told};
-use crate::file::model::{
-    Acknowledgement, Arrivals, CommitPoint, Level, Protocol, Routing, SingleLeader, Spacing, Wait,
-    When,
-};
+use crate::families::{Protocol, Routing};
+use crate::file::model::{Arrivals, Spacing, When};
+use seedbed_single_leader::{Acknowledgement, CommitPoint, Level, Settings as SingleLeader, Wait};
 
 const fn ms(millis: u64) -> Span {
     Span::from_millis(millis)

@@ -1,10 +1,10 @@
 //! Tests the parsing of log retention and upstream settings.
 
-use crate::file::model::{Keep, LongReads, Retention, Rewound, Setup, Upstream};
+use crate::families::{LongReads, Protocol, Upstream};
 use seedbed_sim::{NodeId, Span};
+use seedbed_single_leader::{Keep, Retention, Rewound, Settings as SingleLeader, Setup, Wait};
 
 use super::{read, small_with, told};
-use crate::file::model::{Protocol, SingleLeader, Wait};
 use crate::file::write;
 
 /// Returns the small file with `line` added to its cluster, and a second follower with the settings

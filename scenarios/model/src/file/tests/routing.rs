@@ -3,7 +3,7 @@
 use seedbed_sim::Span;
 
 use super::{read, small_with, told};
-use crate::file::model::{Choice, Guard, Guarded, Routing};
+use crate::families::{Choice, Guard, Guarded, Routing};
 
 /// Parses a `routing` value.
 fn routing(said: &str) -> Routing {

@@ -3,8 +3,10 @@
 use seedbed_sim::{NodeId, Power, Span};
 
 use super::{read, small_with, told};
-use crate::file::model::{Arbitration, Choose, ServiceKind, Switchover};
+use crate::families::Switchover;
+use crate::families::auxiliary::ServiceKind;
 use crate::file::write;
+use seedbed_single_leader::{Arbitration, Choose};
 
 const ARBITER: &str = "[[service]]
 name = \"arbiter\"

@@ -5,7 +5,7 @@ use seedbed_test_size as size;
 
 use super::{SMALL, read};
 use crate::catalog::CATALOG;
-use crate::file::model::Protocol;
+use crate::families::Protocol;
 use crate::file::settings::{Settings, change, read_value};
 
 fn found(name: &str) -> String {

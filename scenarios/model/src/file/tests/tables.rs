@@ -3,8 +3,9 @@
 use seedbed_checkers::history::Function;
 use seedbed_sim::{NodeId, Span};
 
-use crate::file::model::{LogKind, Protocol, Tables};
+use crate::families::Protocol;
 use crate::file::{parse, write};
+use seedbed_tables::{LogKind, Settings as Tables};
 
 use super::told;
 

@@ -9,10 +9,15 @@ use seedbed_sim::{
     PartitionShape, Rate, ScheduledMessage, Seed, Span, Stream,
 };
 use seedbed_single_leader as single_leader;
+use seedbed_single_leader::{
+    Acknowledgement, CommitPoint, Reads, Rewound, Settings as SingleLeader, Setup, Wait,
+};
 use seedbed_test_size as size;
 
 use super::{SMALL, read};
 use crate::catalog::CATALOG;
+use crate::families::{Choice, Guard, Guarded, Protocol, Routing, Switchover};
+use crate::file::intended::Intended;
 use crate::file::model::*;
 use crate::file::{parse, write};
 use crate::nemesis::{Nemesis, all_kinds};
@@ -395,6 +400,8 @@ impl Draw {
                     ..SingleLeader::default()
                 }),
                 partitions,
+                model: None,
+                intended: Intended::default(),
                 client_timeout: self.one_of(&[Span::from_secs(1), Span::from_millis(80)]),
             },
             replicas,

@@ -1,43 +1,42 @@
 //! Writes the `[cluster]`, `[[node]]` and `[[client]]` tables.
 
-use super::super::cluster::{Head, Members, PlaceFields, head_fields, request_fields, site_fields};
+use super::super::cluster::{
+    Head, Members, PlaceFields, design_fields, head_fields, request_fields, site_fields,
+};
 use super::super::fields;
-use super::super::model::{Cluster, Replica, Routing};
+use super::super::model::Replica;
 use super::super::node::{client_fields, node_fields, replica_fields, shared_fields};
 use super::super::placement::partition_fields;
 use super::text::Table;
 use super::{Writer, item};
-use crate::families::auxiliary;
+use crate::families::{Routing, auxiliary};
 
 impl Writer<'_> {
     /// Writes the cluster, its replicas, the services and the scripted clients.
     pub(super) fn cluster(&self, out: &mut String) {
         let (scenario, scope, template) = (self.scenario, self.scope(), self.template());
-        let Cluster {
-            mut protocol,
-            mut client_timeout,
-            partitions,
-        } = scenario.cluster.clone();
+        let mut cluster = scenario.cluster.clone();
+        let partitions = &scenario.cluster.partitions;
         let family = scenario.family();
         let (nodes, mut routing) = (self.nodes(&template), self.routing());
         let is_counted = nodes.is_empty() && family.derived_replicas().is_none();
         let mut head = Head {
-            protocol: protocol.name(),
+            protocol: cluster.protocol.name(),
             replicas: is_counted.then(|| self.replicas().count()),
         };
         let members = Members {
             scope,
             first: self.node_ids().next().unwrap_or_default(),
-            partitions: &partitions,
+            partitions,
             places: &PlaceFields::default(),
         };
         let mut table = Table::single("cluster").with(|pass| {
             head_fields(pass, &mut head, &[]);
-            protocol.settings_mut().fields(pass, &members);
+            design_fields(pass, &mut cluster, &members);
         });
         family.write_parts(&mut table, scenario);
         table = table.with(|pass| {
-            request_fields(pass, &mut client_timeout, &mut routing, scope);
+            request_fields(pass, &mut cluster.client_timeout, &mut routing, scope);
             site_fields(pass, &mut self.sites());
         });
         let standard = family.standard_replica();

@@ -3,7 +3,7 @@
 use seedbed_checkers::history::Function;
 use seedbed_sim::Span;
 
-use super::super::load::{load_fields, replica_field};
+use super::super::load::load_fields;
 use super::super::model::{Step, When};
 use super::super::step::{StatedStep, step_fields};
 use super::{Part, Writer, item};
@@ -100,7 +100,6 @@ impl Writer<'_> {
             );
             item(out, "load", &mut |pass| {
                 load_fields(pass, &mut it, &mut client, self.routing(), self.scope());
-                replica_field(pass, self.scenario.replica_of_load(load), self.scope());
             });
         }
     }

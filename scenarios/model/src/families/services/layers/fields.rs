@@ -3,6 +3,7 @@
 use seedbed_layers::{COPIES_MAX, InSync};
 use seedbed_profiles::Profile;
 use seedbed_services::{Broker, Replication, Settings, Store};
+use seedbed_storage::settings::Safer;
 
 use crate::families::layers::clusters;
 use crate::families::services::fields::{SIZE_MAX, topic};
@@ -59,7 +60,8 @@ pub(in crate::families::services) fn store(
         /// `single-leader`: one replica accepts writes. `chain`: writes pass from each replica to the
         /// next. `leaderless`: quorums answer. `multi-leader`: each replica accepts writes.
         protocol: form::joint(&[Shape::Words(clusters::PROTOCOLS.to_vec())]) => None,
-            default: "a Raft group";
+            default: "a Raft group",
+            safer: Safer::Never;
         /// The protocol's arbiters or master, each with the fields of a `[[service]]`.
         service: form::tables("a service") => None,
             refusal: (!pass.has("like") && !pass.has("protocol")).then_some("it needs `protocol`");
@@ -68,7 +70,7 @@ pub(in crate::families::services) fn store(
     });
     fields!(pass, "derived-stores" {
         /// Whether it is a cache, which may lack any record and loses all in a restart.
-        cache: form::flag() => it.is_cache;
+        cache: form::flag() => it.is_cache, safer: Safer::Never;
         /// The number of records in a shard beyond which a cache evicts the least recently used.
         entries: form::integer(1..=SIZE_MAX).optional() => it.entries_max,
             default: "no limit", refusal: needs_cache(it);
@@ -84,9 +86,10 @@ pub(in crate::families::services) fn store(
         changes: topic("`changes`", settings).optional() => it.changes, default: "none",
             refusal: it.is_cache.then_some("a cache has no log");
         /// The time after which a lock in this store expires.
-        lease: form::positive_duration().optional() => it.lease, default: "never";
+        lease: form::positive_duration().optional() => it.lease, default: "never",
+            safer: Safer::Either;
         /// Whether it rejects a step whose token is older than one that has accessed the key.
-        fencing: form::flag() => it.is_fencing;
+        fencing: form::flag() => it.is_fencing, safer: Safer::Higher;
     });
 }
 
@@ -189,9 +192,11 @@ pub(in crate::families::services) fn broker(pass: &mut Pass<'_>, it: &mut Broker
             values: "`0`, `1` or `\"all\"`";
         /// The fewest in-sync replicas with which a log commits. With fewer, consumers get nothing new,
         /// and `acks = "all"` is refused.
-        min_in_sync: form::integer(1..=COPIES_MAX).or(usual.min) => it.in_sync.min, refusal: only_logs;
+        min_in_sync: form::integer(1..=COPIES_MAX).or(usual.min) => it.in_sync.min, refusal: only_logs,
+            safer: Safer::Either;
         /// The time for which a replica of a log may be behind and stay in sync.
-        lag_max: form::positive_duration().or(usual.lag_max) => it.in_sync.lag_max, refusal: only_logs;
+        lag_max: form::positive_duration().or(usual.lag_max) => it.in_sync.lag_max, refusal: only_logs,
+            safer: Safer::Lower;
         /// Whether a replica that is not in sync may lead if no other answers.
         unclean_election: form::flag().or(false) => it.in_sync.is_unclean, refusal: only_logs;
         /// The time between the broker's requests for the `changes` of stores.

@@ -4,9 +4,8 @@ use std::ops::ControlFlow;
 
 use seedbed_sim::{Disk, Halt, NodeId};
 
-use super::{Node, Role};
-use crate::replica;
-use crate::replica::Replica;
+use super::Node;
+use crate::replica::{Replica, Role};
 use crate::writes::leader::Leader;
 use seedbed_base::replication::log::{Entry, LogIndex};
 use seedbed_base::replication::state::user_key;
@@ -15,17 +14,16 @@ use seedbed_storage::Change;
 
 impl Node {
     fn leader(&self) -> Option<(&Replica, &Leader)> {
-        let Role::Replica(replica) = &self.0 else {
+        let Self::Replica(replica) = self else {
             return None;
         };
         match &replica.role {
-            replica::Role::Leader(it) if it.knows_committed() => Some((replica, it)),
+            Role::Leader(it) if it.knows_committed() => Some((replica, it)),
             _ => None,
         }
     }
 
     /// Returns the epoch and the last acknowledged entry, if this replica leads and may answer.
-    #[doc(hidden)]
     pub fn leadership(&self) -> Option<(u64, u64)> {
         let (replica, leader) = self.leader()?;
         Some((
@@ -35,16 +33,14 @@ impl Node {
     }
 
     /// Returns the latest epoch that this arbiter has begun.
-    #[doc(hidden)]
     pub fn arbiter_epoch(&self) -> Option<u64> {
-        match &self.0 {
-            Role::Arbiter(it) => Some(it.epoch_file.epoch().0),
+        match self {
+            Self::Arbiter(it) => Some(it.epoch_file.epoch().0),
             _ => None,
         }
     }
 
     /// Returns the last entry that this leader knows to be durable at a replica.
-    #[doc(hidden)]
     pub fn durable_at(&self, node: NodeId) -> u64 {
         self.leader().map_or(0, |(replica, leader)| {
             leader
@@ -55,14 +51,13 @@ impl Node {
     }
 
     /// Returns the clients' writes among the entries from `after + 1` to `last` that the log still has.
-    #[doc(hidden)]
     pub fn writes(
         &mut self,
         disk: &mut dyn Disk,
         after: u64,
         last: u64,
     ) -> Result<Vec<LoggedWrite>, Halt> {
-        let Role::Replica(replica) = &mut self.0 else {
+        let Self::Replica(replica) = self else {
             unreachable!("only a replica has a log")
         };
         let (log, mut writes) = (&mut replica.core.log, Vec::new());
