@@ -35,16 +35,16 @@ enum Stored {
 
 impl AnswerKey {
     /// Grades an answer to the version of `exercise` that `key` selects. See [`Assigned::grade`].
-    pub fn grade(&self, exercise: &Exercise, key: u64, answer: Answer<'_>) -> (Grade, usize) {
+    pub fn grade(&self, exercise: &Exercise, key: u64, answer: Answer<'_>) -> Grade {
         self.grade_version(&vary::with_key(exercise, key), answer)
     }
 
-    fn grade_version(&self, version: &Exercise, answer: Answer<'_>) -> (Grade, usize) {
+    fn grade_version(&self, version: &Exercise, answer: Answer<'_>) -> Grade {
         let graded = match &self.0 {
             Stored::Predictions(right) => predict::grade_with_key(version, right, answer),
             Stored::Diagnoses(proofs) => diagnose::grade_with_key(version, proofs, answer),
         };
-        graded.unwrap_or_else(|invalid| (invalid, 0))
+        graded.unwrap_or_else(|invalid| invalid)
     }
 }
 
@@ -102,9 +102,9 @@ impl Assigned {
         }
     }
 
-    /// Returns the grade of an answer, and its score out of 100. The grade is for the teacher,
+    /// Returns the grade of an answer. It is for the teacher,
     /// because its reason can contain the right answer.
-    pub fn grade(&self, answer: Answer<'_>) -> (Grade, usize) {
+    pub fn grade(&self, answer: Answer<'_>) -> Grade {
         self.answer_key().grade_version(&self.exercise, answer)
     }
 

@@ -24,9 +24,9 @@ const LINE_CHARS_MAX: usize = 1_000;
 
 /// Returns the name and contents of each hidden test file of a build exercise. The tests import the
 /// answer as the crate `exercise`.
-pub fn test_files(exercise: &Exercise) -> [(&'static str, &'static str); 2] {
+pub fn test_files(exercise: &Exercise) -> [(&'static str, &str); 2] {
     [
-        (TEST_ROOT, exercise.rules),
+        (TEST_ROOT, &exercise.rules),
         ("rng.rs", include_str!("../solutions/rng.rs")),
     ]
 }

@@ -1,6 +1,6 @@
 //! The exercises that are compiled into the program.
 
-use seedbed_model::file::{nearest, quoted};
+use std::borrow::Cow;
 
 use super::exercise::{Exercise, Kind};
 use super::{DiagnosisExercise, ProgramExercise};
@@ -11,44 +11,50 @@ macro_rules! embed {
     };
 }
 
+/// Creates an exercise from the files in its folder, and the texts that its kind keeps elsewhere.
+macro_rules! embedded {
+    ($number:literal, $kind:ident, $topic:literal, $slug:literal, $given:literal, $rules:expr, $solution:expr, $explanation:expr) => {
+        Exercise {
+            slug: Cow::Borrowed($slug),
+            topic: Cow::Borrowed($topic),
+            kind: Kind::$kind,
+            solution: Cow::Borrowed($solution),
+            explanation: Cow::Borrowed($explanation),
+            task: Cow::Borrowed(embed!("exercises", $slug, "task.md")),
+            hints: Cow::Borrowed(embed!("exercises", $slug, "hints.md")),
+            given: Cow::Borrowed(embed!("exercises", $slug, $given)),
+            rules: Cow::Borrowed($rules),
+            number: $number,
+            rules_file: Cow::Borrowed($slug),
+            key: None,
+        }
+    };
+}
+
 macro_rules! exercise {
     ($number:literal, Build, $topic:literal, $slug:literal) => {
-        exercise!(
+        embedded!(
             $number,
             Build,
             $topic,
             $slug,
             "skeleton.rs",
-            "solution.rs",
-            embed!("solutions", $slug, "checks.rs")
+            embed!("solutions", $slug, "checks.rs"),
+            embed!("solutions", $slug, "solution.rs"),
+            embed!("solutions", $slug, "explanation.md")
         )
     };
     ($number:literal, $kind:ident, $topic:literal, $slug:literal) => {
-        exercise!(
+        embedded!(
             $number,
             $kind,
             $topic,
             $slug,
             "scenario.toml",
-            "solution.toml",
-            embed!("exercises", $slug, "rules.toml")
+            embed!("exercises", $slug, "rules.toml"),
+            embed!("solutions", $slug, "solution.toml"),
+            embed!("solutions", $slug, "explanation.md")
         )
-    };
-    ($number:literal, $kind:ident, $topic:literal, $slug:literal, $given:literal, $solution:literal, $rules:expr) => {
-        Exercise {
-            slug: $slug,
-            topic: $topic,
-            kind: Kind::$kind,
-            solution: embed!("solutions", $slug, $solution),
-            explanation: embed!("solutions", $slug, "explanation.md"),
-            task: embed!("exercises", $slug, "task.md"),
-            hints: embed!("exercises", $slug, "hints.md"),
-            given: embed!("exercises", $slug, $given),
-            rules: $rules,
-            number: $number,
-            rules_file: $slug,
-            key: None,
-        }
     };
 }
 
@@ -135,20 +141,16 @@ pub static EXERCISES: &[Exercise] = &[
 
 macro_rules! program {
     ($number:literal, $topic:literal, $slug:literal, $solution:literal) => {
-        ProgramExercise(Exercise {
-            slug: $slug,
-            topic: $topic,
-            kind: Kind::Configure,
-            solution: embed!("solutions", "nodes", $solution),
-            explanation: embed!("solutions", $slug, "explanation.md"),
-            task: embed!("exercises", $slug, "task.md"),
-            hints: embed!("exercises", $slug, "hints.md"),
-            given: embed!("exercises", $slug, "scenario.toml"),
-            rules: embed!("exercises", $slug, "rules.toml"),
-            number: $number,
-            rules_file: $slug,
-            key: None,
-        })
+        ProgramExercise(embedded!(
+            $number,
+            Configure,
+            $topic,
+            $slug,
+            "scenario.toml",
+            embed!("exercises", $slug, "rules.toml"),
+            embed!("solutions", "nodes", $solution),
+            embed!("solutions", $slug, "explanation.md")
+        ))
     };
 }
 
@@ -165,20 +167,16 @@ pub static PROGRAM_EXERCISES: &[ProgramExercise] = &[
 
 macro_rules! diagnosis {
     ($number:literal, $topic:literal, $slug:literal) => {
-        DiagnosisExercise(Exercise {
-            slug: $slug,
-            topic: $topic,
-            kind: Kind::Predict,
-            solution: "",
-            explanation: "",
-            task: embed!("exercises", $slug, "task.md"),
-            hints: embed!("exercises", $slug, "hints.md"),
-            given: embed!("exercises", $slug, "scenario.toml"),
-            rules: embed!("exercises", $slug, "rules.toml"),
-            number: $number,
-            rules_file: $slug,
-            key: None,
-        })
+        DiagnosisExercise(embedded!(
+            $number,
+            Predict,
+            $topic,
+            $slug,
+            "scenario.toml",
+            embed!("exercises", $slug, "rules.toml"),
+            "",
+            ""
+        ))
     };
 }
 
@@ -198,51 +196,7 @@ pub static DIAGNOSIS_EXERCISES: &[DiagnosisExercise] = &[
     diagnosis!(120, "atomic-commit", "stuck-transfer"),
 ];
 
-/// The error returned when no exercise has the given number or name.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("there is no exercise {given}; {help}")]
-pub struct UnknownExercise {
-    given: String,
-    help: String,
-}
-
-/// Finds an exercise by its number, its slug or the name of its folder.
-///
-/// # Errors
-/// Returns an error if there is no such exercise. The error suggests a similar name.
-pub fn lookup(given: &str) -> Result<&'static Exercise, UnknownExercise> {
-    let name = given.trim_end_matches(['/', '\\']);
-    EXERCISES
-        .iter()
-        .find(|it| name.parse() == Ok(it.number()) || name == it.slug || name == it.folder())
-        .ok_or_else(|| UnknownExercise {
-            given: quoted(given),
-            help: match nearest(name, EXERCISES.iter().map(|it| it.slug)) {
-                Some(slug) => format!("did you mean `{slug}`?"),
-                None => format!(
-                    "expected a number from 1 to {}, as `seedbed course list` shows",
-                    EXERCISES.last().map_or(0, Exercise::number)
-                ),
-            },
-        })
-}
-
-/// Lists the exercises of a topic as Markdown for the book, or returns `None` if there is no such
-/// topic.
-pub fn markdown(topic: &str) -> Option<String> {
-    let exercises: Vec<_> = EXERCISES.iter().filter(|it| it.topic == topic).collect();
-    let first = exercises.first()?.number();
-    let mut text = String::new();
-    for exercise in exercises {
-        text += &format!(
-            "- **Exercise {}: {}** (*{}*). {}\n",
-            exercise.number(),
-            exercise.title(),
-            exercise.kind.name(),
-            exercise.summary(),
-        );
-    }
-    Some(format!(
-        "{text}\nRun `seedbed course start {first}` to begin and `seedbed course check {first}` to check your answer.\n"
-    ))
+/// Finds one of the [`EXERCISES`] by its number or its slug.
+pub fn lookup(name: &str) -> Option<&'static Exercise> {
+    (EXERCISES.iter()).find(|exercise| name.parse() == Ok(exercise.number) || name == exercise.slug)
 }

@@ -29,7 +29,7 @@ pub(super) fn grade(
 ) -> Result<Grade, Grade> {
     let rules = rules(exercise);
     let editable: Vec<&str> = rules.editable.iter().map(String::as_str).collect();
-    let scenario = locked::parse(exercise.given, answer, &editable)?;
+    let scenario = locked::parse(&exercise.given, answer, &editable)?;
     let replicas = scenario.replicas.len();
     if let Some(max) = rules.replicas_max.filter(|max| replicas > *max) {
         return Err(Grade::new(
@@ -78,7 +78,7 @@ pub(super) fn check_seeds(
 pub(super) fn describe(exercise: &Exercise) -> String {
     let rules = rules(exercise);
     let scenario =
-        file::parse(exercise.slug, exercise.given).expect("the exercise's scenario is valid");
+        file::parse(&exercise.slug, &exercise.given).expect("the exercise's scenario is valid");
     let mut text = "You may change only these settings in `scenario.toml`:\n\n".to_owned();
     for setting in &rules.editable {
         text += &format!("- `{setting}`\n");
@@ -100,7 +100,7 @@ pub(super) fn requirements(seeds: usize, expected: Vec<String>) -> String {
 }
 
 pub(super) fn validate(exercise: &Exercise) -> Result<(), ScenarioErrors> {
-    let settings = Settings::of(exercise.given);
+    let settings = Settings::of(&exercise.given);
     exercise.try_rules(|table| {
         for name in read_rules(table)?.editable {
             let why = match settings.find_field_or_table(&name) {

@@ -1,6 +1,7 @@
 //! Exercises that are loaded at run time, from files in the format of the built-in ones. The kind
 //! of an exercise follows from its files.
 
+use std::borrow::Cow;
 use std::error::Error;
 
 use seedbed_model::file::diagnostic::{Origin, Problem};
@@ -14,13 +15,22 @@ use super::{
 /// An error in the files of an exercise.
 pub type LoadError = Box<dyn Error + Send + Sync>;
 
-/// The files of one exercise. Their text must last as long as that of a built-in exercise.
+/// The files of one exercise.
 #[derive(Debug)]
 pub struct Files {
     number: usize,
-    slug: &'static str,
-    topic: &'static str,
-    files: Vec<(&'static str, Answer<'static>)>,
+    slug: String,
+    topic: String,
+    files: Vec<File>,
+}
+
+#[derive(Debug)]
+struct File {
+    /// One of the [`Files::NAMES`].
+    name: &'static str,
+    /// The name to show in messages.
+    path: String,
+    text: String,
 }
 
 impl Files {
@@ -39,7 +49,7 @@ impl Files {
     ];
 
     /// Creates an exercise that has no files yet.
-    pub fn new(number: usize, slug: &'static str, topic: &'static str) -> Self {
+    pub fn new(number: usize, slug: String, topic: String) -> Self {
         Self {
             number,
             slug,
@@ -49,8 +59,8 @@ impl Files {
     }
 
     /// Adds a file under one of the [`NAMES`](Self::NAMES).
-    pub fn add(&mut self, name: &'static str, file: Answer<'static>) {
-        self.files.push((name, file));
+    pub fn add(&mut self, name: &'static str, path: String, text: String) {
+        self.files.push(File { name, path, text });
     }
 
     /// Returns whether the files hold a valid scenario for an outside program.
@@ -129,35 +139,35 @@ impl Files {
     ) -> Result<Exercise, LoadError> {
         let rules = self.required(rules)?;
         Ok(Exercise {
-            slug: self.slug,
-            topic: self.topic,
+            slug: self.slug.clone().into(),
+            topic: self.topic.clone().into(),
             kind,
             solution: self.optional(solution),
             explanation: self.optional("explanation.md"),
             task: self.task()?,
             hints: self.optional("hints.md"),
-            given: self.required(given)?.text,
-            rules: rules.text,
+            given: self.required(given)?.text.to_owned().into(),
+            rules: rules.text.to_owned().into(),
             number: self.number,
-            rules_file: rules.file,
+            rules_file: rules.file.to_owned().into(),
             key: None,
         })
     }
 
-    fn task(&self) -> Result<&'static str, LoadError> {
+    fn task(&self) -> Result<Cow<'static, str>, LoadError> {
         let task = self.required("task.md")?;
         if !task.text.starts_with("# ") {
             return Err(at_start(task, "the task has no title", "`# Title`").into());
         }
-        Ok(task.text)
+        Ok(task.text.to_owned().into())
     }
 
     /// Returns the text of a file, which is empty if the file is missing.
-    fn optional(&self, name: &str) -> &'static str {
-        self.get(name).map_or("", |it| it.text)
+    fn optional(&self, name: &str) -> Cow<'static, str> {
+        self.get(name).map_or("", |it| it.text).to_owned().into()
     }
 
-    fn required(&self, name: &str) -> Result<Answer<'static>, LoadError> {
+    fn required(&self, name: &str) -> Result<Answer<'_>, LoadError> {
         self.get(name).ok_or_else(|| {
             let known = Self::NAMES.iter().find(|it| it.1 == name);
             let (parent, _) = known.expect("the name is listed");
@@ -165,8 +175,9 @@ impl Files {
         })
     }
 
-    fn get(&self, name: &str) -> Option<Answer<'static>> {
-        self.files.iter().find(|it| it.0 == name).map(|it| it.1)
+    fn get(&self, name: &str) -> Option<Answer<'_>> {
+        let File { path, text, .. } = self.files.iter().find(|file| file.name == name)?;
+        Some(Answer { file: path, text })
     }
 }
 

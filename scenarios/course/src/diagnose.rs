@@ -36,7 +36,7 @@ const CAUSES_MAX: usize = 12;
 const SEEDS_MAX: u64 = 20;
 
 /// An exercise in which the learner finds the causes of two runs from their logs.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiagnosisExercise(pub(super) Exercise);
 
 struct Rules {
@@ -100,20 +100,15 @@ impl DiagnosisExercise {
         Ok(handout(&self.0, &cases(&self.0)?))
     }
 
-    /// Grades an answer.
+    /// Grades an answer. Each right run earns an equal share of the score.
     pub fn grade(&self, answer: Answer<'_>) -> Grade {
-        let (Ok(grade) | Err(grade)) = cases(&self.0).and_then(|it| grade(&self.0, &it, answer));
-        grade
-    }
-
-    /// Returns the grade of an answer, and its score out of 100. Each right run earns an equal share.
-    pub fn grade_with_score(&self, answer: Answer<'_>) -> (Grade, usize) {
         let graded = cases(&self.0).and_then(|cases| {
             let (Ok(grade) | Err(grade)) = grade(&self.0, &cases, answer);
             let proofs = Vec::from_iter(cases.iter().map(Case::proof));
-            Ok((grade, score(&proofs, &read_claims(&self.0, answer)?)))
+            let score = score(&proofs, &read_claims(&self.0, answer)?);
+            Ok(Grade { score, ..grade })
         });
-        graded.unwrap_or_else(|invalid| (invalid, 0))
+        graded.unwrap_or_else(|invalid| invalid)
     }
 
     /// Returns a correct answer file, and the reasons for it.
@@ -132,7 +127,7 @@ impl DiagnosisExercise {
             );
             reasons.push('\n');
         }
-        Ok((sheet(Some(&cases)), reasons + self.0.explanation))
+        Ok((sheet(Some(&cases)), reasons + &self.0.explanation))
     }
 }
 
@@ -159,7 +154,7 @@ fn case(exercise: &Exercise, rules: &Rules, cause: &Cause) -> Result<Case, Grade
             return Ok(Case { cause, log, proofs });
         }
     }
-    let (file, name) = (exercise.rules_file, &cause.name);
+    let (file, name) = (&exercise.rules_file, &cause.name);
     Err(Grade::invalid(&format!(
         "{file}: no line of the log matches the proof of `{name}`"
     )))
@@ -226,7 +221,7 @@ pub(super) fn handout(exercise: &Exercise, cases: &[Case]) -> Handout {
              The check does not say which part of a wrong answer is wrong.\n";
     let mut files = vec![
         ("README.md", text.clone()),
-        ("scenario.toml", exercise.given.to_owned()),
+        ("scenario.toml", exercise.given.to_string()),
         (DiagnosisExercise::ANSWER_FILE, sheet(None)),
     ];
     files.extend(
@@ -278,7 +273,7 @@ pub(super) fn grade_with_key(
     exercise: &Exercise,
     proofs: &[Proof],
     answer: Answer<'_>,
-) -> Result<(Grade, usize), Grade> {
+) -> Result<Grade, Grade> {
     if proofs.len() != RUNS.len() {
         return Err(Grade::invalid(KEY_MISFIT));
     }
@@ -303,7 +298,10 @@ pub(super) fn grade_with_key(
     } else {
         Status::Failed
     };
-    Ok((Grade::new(status, sentences.join(" ")), score))
+    Ok(Grade {
+        score,
+        ..Grade::new(status, sentences.join(" "))
+    })
 }
 
 /// Returns the percentage of runs whose cause and line are both right.

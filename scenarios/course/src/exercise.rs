@@ -1,32 +1,34 @@
 //! A single exercise, with its texts, its starting files and the entry point for grading.
 
+use std::borrow::Cow;
+
 use seedbed_model::file::{self, ScenarioErrors, reader::Table};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::simulation::{Simulation, Variant, with_settings};
 use super::{Grade, build, configure, find, predict};
 
-/// An exercise in the course.
-#[derive(Debug, PartialEq, Eq)]
+/// An exercise in the course. A built-in one borrows its texts from the program.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exercise {
     /// The exercise's short name, such as `lost-reply`.
-    pub slug: &'static str,
+    pub slug: Cow<'static, str>,
     /// The chapter that the exercise belongs to.
-    pub topic: &'static str,
+    pub topic: Cow<'static, str>,
     /// The kind of task that the learner has to do.
     pub kind: Kind,
     /// A solution, in the form that [`answer_with`](Self::answer_with) takes.
-    pub solution: &'static str,
+    pub solution: Cow<'static, str>,
     /// An explanation of why the solution is correct, in Markdown.
-    pub explanation: &'static str,
-    pub(super) task: &'static str,
-    pub(super) hints: &'static str,
+    pub explanation: Cow<'static, str>,
+    pub(super) task: Cow<'static, str>,
+    pub(super) hints: Cow<'static, str>,
     /// The starting scenario or, for a build exercise, the Rust skeleton.
-    pub(super) given: &'static str,
+    pub(super) given: Cow<'static, str>,
     /// The contents of `rules.toml` or, for a build exercise, the hidden tests.
-    pub(super) rules: &'static str,
+    pub(super) rules: Cow<'static, str>,
     /// The name of `rules.toml` in error messages.
-    pub(super) rules_file: &'static str,
+    pub(super) rules_file: Cow<'static, str>,
     pub(super) number: usize,
     /// The key of an [assigned](super::Assigned) version.
     pub(super) key: Option<u64>,
@@ -104,7 +106,7 @@ impl Exercise {
     }
 
     /// Returns the exercise's title.
-    pub fn title(&self) -> &'static str {
+    pub fn title(&self) -> &str {
         self.task
             .lines()
             .next()
@@ -114,7 +116,7 @@ impl Exercise {
 
     /// Returns the first paragraph of the task as a single line.
     pub fn summary(&self) -> String {
-        paragraphs(self.task)
+        paragraphs(&self.task)
             .into_iter()
             .nth(1)
             .unwrap_or_default()
@@ -138,14 +140,14 @@ impl Exercise {
 
     /// Returns the hints. Each hint gives away more than the previous one.
     pub fn hints(&self) -> Vec<String> {
-        paragraphs(self.hints)
+        paragraphs(&self.hints)
     }
 
     /// Returns the initial contents of the answer file.
     pub fn skeleton(&self) -> String {
         match self.kind {
             Kind::Predict => predict::handout(self, None).answer_sheet,
-            _ => self.given.to_owned(),
+            _ => self.given.to_string(),
         }
     }
 
@@ -154,7 +156,7 @@ impl Exercise {
     pub fn files(&self) -> Vec<(&'static str, String)> {
         let mut files = vec![("README.md", self.instructions())];
         match self.kind {
-            Kind::Predict => files.push(("scenario.toml", self.given.to_owned())),
+            Kind::Predict => files.push(("scenario.toml", self.given.to_string())),
             Kind::Build => files.push(("Cargo.toml", build::MANIFEST.to_owned())),
             Kind::Configure | Kind::Find => {}
         }
@@ -170,7 +172,7 @@ impl Exercise {
             let instructions = self.task_with(&handout.rules);
             let files = vec![
                 ("README.md", instructions.clone()),
-                ("scenario.toml", self.given.to_owned()),
+                ("scenario.toml", self.given.to_string()),
                 (self.kind.answer_file(), handout.answer_sheet),
             ];
             (instructions, files)
@@ -199,24 +201,17 @@ impl Exercise {
     /// Panics if a line does not name a setting of the scenario or does not have a valid value.
     pub fn answer_with(&self, short: &str) -> String {
         match self.kind {
-            Kind::Configure => with_settings(self.given, short.lines()),
+            Kind::Configure => with_settings(&self.given, short.lines()),
             Kind::Find => format!("{}\n{short}", self.given),
             Kind::Predict | Kind::Build => short.to_owned(),
         }
-    }
-
-    /// Like [`grade`](Self::grade), but also returns the percentage of correct predictions. Returns
-    /// `None` unless this is a predict exercise.
-    pub fn grade_with_score(&self, answer: Answer<'_>) -> Option<(Grade, usize)> {
-        (self.kind == Kind::Predict)
-            .then(|| predict::grade(self, answer, &|_| {}).unwrap_or_else(|it| (it, 0)))
     }
 
     /// Grades an answer by simulation, and calls `progress` before each run. Returns `None` for a
     /// [`build`] exercise, which needs a compiler.
     pub fn grade(&self, answer: Answer<'_>, progress: &dyn Fn(RunCount)) -> Option<Grade> {
         let (Ok(grade) | Err(grade)) = match self.kind {
-            Kind::Predict => predict::grade(self, answer, progress).map(|it| it.0),
+            Kind::Predict => predict::grade(self, answer, progress),
             Kind::Configure => configure::grade(self, answer, progress),
             Kind::Find => find::grade(self, answer, progress),
             Kind::Build => return None,
@@ -274,7 +269,7 @@ impl Exercise {
         &self,
         read: impl FnOnce(&Table<'_>) -> Option<T>,
     ) -> Result<T, ScenarioErrors> {
-        file::parse_with(self.rules_file, self.rules, "the rules", |table| {
+        file::parse_with(&self.rules_file, &self.rules, "the rules", |table| {
             let rules = read(&table);
             table.finish();
             rules

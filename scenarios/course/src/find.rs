@@ -37,7 +37,7 @@ pub(super) fn grade(
         steps_max,
         par,
     } = rules(exercise);
-    let scenario = locked::parse(exercise.given, answer, &EDITABLE)?;
+    let scenario = locked::parse(&exercise.given, answer, &EDITABLE)?;
     // The parser has expanded `times`, so each repetition counts.
     let steps = scenario.steps.len() + scenario.faults.len() + scenario.messages.len();
     if steps > steps_max {
@@ -97,7 +97,7 @@ pub(super) fn grade(
 pub(super) fn describe(exercise: &Exercise) -> String {
     let Rules { steps_max, par, .. } = rules(exercise);
     let check = guarantee(
-        &file::parse(exercise.slug, exercise.given).expect("the exercise's scenario is valid"),
+        &file::parse(&exercise.slug, &exercise.given).expect("the exercise's scenario is valid"),
     );
     format!(
         "Add, change or remove `[[step]]`, `[[fault]]` and `[[message]]` tables in `scenario.toml`.\n\n\

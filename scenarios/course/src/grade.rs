@@ -19,6 +19,8 @@ pub struct Grade {
     pub replay: Option<Replay>,
     /// The number of steps in a passing answer to a *find* exercise.
     pub steps: Option<usize>,
+    /// The points, out of 100. Only predictions and diagnoses earn partial credit.
+    pub score: usize,
 }
 
 /// Whether an answer passed.
@@ -71,6 +73,7 @@ impl Grade {
             story: String::new(),
             replay: None,
             steps: None,
+            score: if status == Status::Passed { 100 } else { 0 },
         }
     }
 

@@ -54,9 +54,7 @@ mod story;
 mod vary;
 
 pub use assigned::{AnswerKey, Assigned};
-pub use catalog::{
-    DIAGNOSIS_EXERCISES, EXERCISES, PROGRAM_EXERCISES, UnknownExercise, lookup, markdown,
-};
+pub use catalog::{DIAGNOSIS_EXERCISES, EXERCISES, PROGRAM_EXERCISES, lookup};
 pub use custom::{Files, LoadError};
 pub use diagnose::DiagnosisExercise;
 pub use exercise::{Answer, Exercise, Kind, RunCount};

@@ -40,7 +40,7 @@ const STARTERS: [(&str, &str); 5] = [
 ];
 
 /// An exercise whose answer is an outside program.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProgramExercise(pub(super) Exercise);
 
 impl ProgramExercise {
@@ -60,7 +60,7 @@ impl ProgramExercise {
 
     /// Returns the task in Markdown, followed by the rules that the grader applies.
     pub fn instructions(&self) -> String {
-        let scenario = file::parse(self.0.slug, self.0.given).expect("the scenario is valid");
+        let scenario = file::parse(&self.0.slug, &self.0.given).expect("the scenario is valid");
         format!(
             "{}\n\nComplete `main.py` or `src/main.rs`, or use any other language. Name your program in\n\
              `answer.toml`. The check runs it in the scenario that `scenario.toml` shows.\n{}",
@@ -73,7 +73,7 @@ impl ProgramExercise {
     pub fn files(&self) -> Vec<(&'static str, String)> {
         let mut files = vec![
             ("README.md", self.instructions()),
-            ("scenario.toml", self.0.given.to_owned()),
+            ("scenario.toml", self.0.given.to_string()),
         ];
         files.extend(STARTERS.map(|(name, text)| (name, text.to_owned())));
         files
@@ -101,7 +101,7 @@ impl ProgramExercise {
     /// Grades the program behind `records`, and calls `progress` before each run.
     pub fn grade(&self, records: &'static Records, progress: &dyn Fn(RunCount)) -> Grade {
         let protocols = Protocols::BUILT_IN.with_records(records);
-        let scenario = file::parse_among(protocols, self.0.slug, self.0.given);
+        let scenario = file::parse_among(protocols, &self.0.slug, &self.0.given);
         let scenario = scenario.expect("the scenario is valid");
         let (Ok(grade) | Err(grade)) =
             configure::check_seeds(&self.0, &scenario, self.seed_count(), progress);

@@ -70,25 +70,25 @@ fn read_number(value: &Value<'_>) -> Option<(u64, String)> {
     Some((number?, unit.to_owned()))
 }
 
-/// Returns an exercise with the numbers that `key` selects. Its texts last until the process ends.
+/// Returns an exercise with the numbers that `key` selects.
 pub(super) fn with_key(exercise: &Exercise, key: u64) -> Exercise {
     let keyed = Exercise {
         key: Some(key),
-        ..*exercise
+        ..exercise.clone()
     };
     let read_all = |rules: Table<'_>| Some(read(&rules));
-    let varied = file::parse_with(exercise.rules_file, exercise.rules, "the rules", read_all);
+    let varied = file::parse_with(&exercise.rules_file, &exercise.rules, "the rules", read_all);
     let varied = varied.expect("the rules were validated");
     let number = |it: &Varied| {
         let count = (it.to - it.from) / it.step + 1;
         let drawn = it.from + keyed.draw(&it.base.to_string()) % count * it.step;
         (drawn + it.value).saturating_sub(it.base)
     };
-    let replaced = |text: &str| &*replace(text, &varied, &number).leak();
+    let replaced = |text: &str| replace(text, &varied, &number).into();
     Exercise {
-        task: replaced(exercise.task),
-        given: replaced(exercise.given),
-        rules: replaced(exercise.rules),
+        task: replaced(&exercise.task),
+        given: replaced(&exercise.given),
+        rules: replaced(&exercise.rules),
         ..keyed
     }
 }

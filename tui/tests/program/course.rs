@@ -22,7 +22,7 @@ fn exercise(name: &str) -> &'static Exercise {
 }
 
 fn solved(name: &str) -> String {
-    exercise(name).answer_with(exercise(name).solution)
+    exercise(name).answer_with(&exercise(name).solution)
 }
 
 /// Starts an exercise in a learner's folder, writes the answer and returns its path.
@@ -397,7 +397,7 @@ fn every_prediction_has_as_many_personal_questions_as_standard_ones() {
         "five-levels",
         "in-doubt",
     ];
-    for exercise in chosen(predictions, |it| cheap.contains(&it.slug)) {
+    for exercise in chosen(predictions, |it| cheap.contains(&&*it.slug)) {
         let (_, sheet) = exercise.personal_task("ann").unwrap().1.pop().unwrap();
         let count = |text: &str| text.matches("\"?\"").count();
         assert_eq!(count(&sheet), count(&exercise.skeleton()), "{sheet}");
@@ -444,7 +444,7 @@ fn runaway_code_harms_no_other_learner() {
 fn only_right_code_passes_the_build_exercises() {
     let bench = bench();
     for exercise in EXERCISES.iter().filter(|it| it.kind == Kind::Build) {
-        let slug = exercise.slug;
+        let slug = &*exercise.slug;
         let check = |source: &str, status, told: &str| {
             hand_in(&bench, HOME, slug, source);
             let output = text(&bench.ends(&["check", slug], status).stdout);
@@ -453,7 +453,7 @@ fn only_right_code_passes_the_build_exercises() {
                 "{slug}: expected {told:?} in\n{output}"
             );
         };
-        check(exercise.solution, 0, "All hidden tests pass");
+        check(&exercise.solution, 0, "All hidden tests pass");
         check(&exercise.skeleton(), 1, "todo!() at src/lib.rs:");
         let folder = format!(
             "{}/../scenarios/course/solutions/{slug}/wrong",

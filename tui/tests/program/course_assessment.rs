@@ -332,7 +332,7 @@ fn a_wrong_diagnosis_is_not_told_which_part_is_wrong() {
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn every_cause_can_be_proved_and_few_lines_prove_it() {
     for exercise in DIAGNOSIS_EXERCISES {
-        let slug = exercise.texts().slug;
+        let slug = &*exercise.texts().slug;
         assert_eq!(
             exercise
                 .grade(answer(&exercise.solution().unwrap().0))
@@ -370,7 +370,7 @@ fn every_cause_can_be_proved_and_few_lines_prove_it() {
 fn every_prediction_has_versions_with_other_numbers() {
     let predictions = EXERCISES.iter().filter(|it| it.kind == Kind::Predict);
     for exercise in chosen(predictions, |it| {
-        !["storage", "b-tree", "hash-index"].contains(&it.topic)
+        !["storage", "b-tree", "hash-index"].contains(&&*it.topic)
     }) {
         let version = |key| {
             exercise
@@ -381,7 +381,7 @@ fn every_prediction_has_versions_with_other_numbers() {
         let versions = Vec::from_iter((1..=size(3, 12)).map(version));
         let first = &versions[0];
         assert_eq!(
-            first.grade(answer(&first.solution())).1,
+            first.grade(answer(&first.solution())).score,
             100,
             "{}",
             exercise.slug
@@ -400,7 +400,7 @@ fn every_prediction_has_versions_with_other_numbers() {
 fn a_choice_with_quotes_can_be_copied_into_an_answer() {
     let exercise = EXERCISES.iter().find(|it| it.slug == "widened-field");
     let version = exercise.unwrap().assign(1).unwrap().unwrap();
-    assert_eq!(version.grade(answer(&version.solution())).1, 100);
+    assert_eq!(version.grade(answer(&version.solution())).score, 100);
     let sheet = file(&version, "answer.toml");
     assert!(sheet.contains(r#", '{"cents": 100}'."#), "{sheet}");
 }

@@ -83,7 +83,7 @@ mod exact {
             put("main", &example(node));
             let output = text(&bench.ends(&check, 1).stdout);
             assert!(output.contains(requirement), "{output}");
-            put("main", it.solution);
+            put("main", &it.solution);
         }
         let csv = bench.prints("grade . --exercises 79-84,103");
         assert_eq!(csv.matches(",program,passed,").count(), 7, "{csv}");

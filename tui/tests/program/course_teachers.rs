@@ -25,7 +25,7 @@ fn copy(bench: &Bench, slug: &str, name: &str) {
 fn solve(bench: &Bench, slug: &str, name: &str) {
     let exercise = lookup(slug).expect("an exercise");
     let path = format!("seedbed-course/{name}/{}", exercise.kind.answer_file());
-    bench.put(&path, &exercise.answer_with(exercise.solution));
+    bench.put(&path, &exercise.answer_with(&exercise.solution));
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn grade_takes_ranges_numbers_and_names() {
 fn every_built_in_exercise_loads_from_a_folder() {
     let bench = Bench::of(&["course"]);
     for (number, it) in (201..).zip(EXERCISES) {
-        copy(&bench, it.slug, &format!("{number}-our-{}", it.slug));
+        copy(&bench, &it.slug, &format!("{number}-our-{}", it.slug));
     }
     let list = bench.prints("list --from ours");
     let list = list.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -109,7 +109,7 @@ pub(super) fn truths(exercise: &Exercise, learner: Option<&str>) -> Result<Vec<T
         let response = it.observation.map_or_else(observe, Ok)?.response;
         match &response {
             Response::Choice(choice) if !it.question.target.choices().contains(&&**choice) => {
-                let (file, ask) = (exercise.rules_file, &it.question.ask);
+                let (file, ask) = (&exercise.rules_file, &it.question.ask);
                 Err(Grade::invalid(&format!(
                     "{file}: {response} is not among the choices for: {ask}"
                 )))
@@ -172,7 +172,7 @@ pub(super) fn grade(
     exercise: &Exercise,
     answer: Answer<'_>,
     progress: &dyn Fn(RunCount),
-) -> Result<(Grade, usize), Grade> {
+) -> Result<Grade, Grade> {
     let assigned = assign(exercise, learner(answer).as_deref());
     let predictions = read_predictions(&assigned, answer)?;
     // A blank is reported before any wrong prediction, because the feedback on one question may
@@ -213,7 +213,7 @@ pub(super) fn grade_with_key(
     exercise: &Exercise,
     right: &[String],
     answer: Answer<'_>,
-) -> Result<(Grade, usize), Grade> {
+) -> Result<Grade, Grade> {
     let assigned = assign(exercise, None);
     if right.len() != assigned.len() {
         return Err(Grade::invalid(KEY_MISFIT));
@@ -238,10 +238,13 @@ fn wrong_prediction(number: usize, predicted: &Response, right: &Response) -> St
     format!("Question {number}: you predicted {predicted}, but the run shows {right}.")
 }
 
-fn scored(mistake: Option<Grade>, correct: usize, total: usize) -> (Grade, usize) {
+fn scored(mistake: Option<Grade>, correct: usize, total: usize) -> Grade {
     let reason = format!("The runs agree with all {total} predictions.");
     let grade = mistake.unwrap_or_else(|| Grade::new(Status::Passed, reason));
-    (grade, 100 * correct / total)
+    Grade {
+        score: 100 * correct / total,
+        ..grade
+    }
 }
 
 /// Returns a learner's personal questions, or else the standard ones.
@@ -338,7 +341,7 @@ pub(super) fn simulation(
 }
 
 fn simulate(exercise: &Exercise, changes: &[String], variant: Variant) -> Simulation {
-    let (_, scenario) = edit::apply(exercise.slug, exercise.given, changes)
+    let (_, scenario) = edit::apply(&exercise.slug, &exercise.given, changes)
         .expect("the scenario of a question is valid");
     Simulation::new(exercise, scenario, variant)
 }
@@ -424,7 +427,7 @@ fn observe(
     let unanswerable = |why: &str| {
         let message = format!("the exercise has a question without an answer: {why}");
         let problem = Problem::new(question.span.clone(), message);
-        Grade::from(problem.locate_in(exercise.rules_file, exercise.rules, Origin::START))
+        Grade::from(problem.locate_in(&exercise.rules_file, &exercise.rules, Origin::START))
     };
     match target {
         Target::Verdict(check) => {

@@ -22,9 +22,9 @@ pub(super) fn all_questions(exercise: &Exercise) -> Vec<Question> {
     }
     changes.order();
     changes.dedup();
-    changes.retain(|it| edit::apply(exercise.slug, exercise.given, it).is_ok());
+    changes.retain(|it| edit::apply(&exercise.slug, &exercise.given, it).is_ok());
 
-    let scenario = file::parse(exercise.slug, exercise.given).expect("the scenario is valid");
+    let scenario = file::parse(&exercise.slug, &exercise.given).expect("the scenario is valid");
     let mut all = own.clone();
     for (question, set) in own
         .iter()

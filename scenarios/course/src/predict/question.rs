@@ -104,7 +104,7 @@ pub(super) fn questions(exercise: &Exercise) -> Vec<Question> {
 
 pub(crate) fn validate(exercise: &Exercise) -> Result<(), ScenarioErrors> {
     let check = |table: &Table<'_>, question: &Question| {
-        if let Err(error) = edit::apply("scenario.toml", exercise.given, &question.set) {
+        if let Err(error) = edit::apply("scenario.toml", &exercise.given, &question.set) {
             let error = error.to_string();
             reject(table, "set", error.lines().next().unwrap_or_default());
         }

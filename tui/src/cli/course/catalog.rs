@@ -5,14 +5,14 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail, ensure};
-use seedbed_course::{Answer, Files};
+use seedbed_course::Files;
 use seedbed_ordered::SortSlice;
 use seedbed_text::near::{nearest, quoted};
 
 use super::chapters;
 use super::exercise::{Exercise, built_in};
 use super::folder::read_text;
-use crate::cli::environment::{keep, standalone};
+use crate::cli::environment::standalone;
 
 /// The numbers of a teacher's exercises. Lower numbers are reserved for built-in exercises.
 pub(super) const CUSTOM_NUMBERS: RangeInclusive<usize> = 201..=999;
@@ -69,7 +69,7 @@ impl Catalog {
             .or_else(|| Some(by_place()?.1));
         found.ok_or_else(|| {
             let is_custom = name.parse().is_ok_and(|it| CUSTOM_NUMBERS.contains(&it));
-            let help = match nearest(name, self.exercises.iter().map(|it| it.slug)) {
+            let help = match nearest(name, self.exercises.iter().map(|it| &*it.slug)) {
                 Some(slug) => format!("did you mean `{slug}`?"),
                 None if is_custom && self.from.is_none() => {
                     "name your teacher's folder of exercises with --from".to_owned()
@@ -133,14 +133,13 @@ fn load_folder(root: &Path) -> anyhow::Result<Vec<Exercise>> {
     names.order();
     let absolute = root.canonicalize()?;
     let topic = absolute.file_name().unwrap_or_default().to_string_lossy();
-    let (topic, names) = keep((topic.into_owned(), names));
     names
         .iter()
-        .map(|name| load_exercise(root, name, topic))
+        .map(|name| load_exercise(root, name, &topic))
         .collect()
 }
 
-fn load_exercise(root: &Path, name: &'static str, topic: &'static str) -> anyhow::Result<Exercise> {
+fn load_exercise(root: &Path, name: &str, topic: &str) -> anyhow::Result<Exercise> {
     let (number, slug) = parse_name(name).with_context(|| {
         format!(
             "the folder {} is misnamed; expected a number from {} to {} and a name in lower case, such as 201-lost-update",
@@ -149,21 +148,20 @@ fn load_exercise(root: &Path, name: &'static str, topic: &'static str) -> anyhow
             CUSTOM_NUMBERS.end(),
         )
     })?;
-    let mut files = Files::new(number, slug, topic);
+    let mut files = Files::new(number, slug.to_owned(), topic.to_owned());
     for (parent, file_name) in Files::NAMES {
         let path = root.join(parent).join(name).join(file_name);
         if path.symlink_metadata().is_ok() {
             let text = standalone(&path, read_text(&path)?)?;
-            let (file, text) = keep((path.display().to_string(), text));
-            files.add(file_name, Answer { file, text });
+            files.add(file_name, path.display().to_string(), text);
         }
     }
     let exercise = if let Some(exercise) = files.diagnosis_exercise() {
-        exercise.map(|it| keep(it).into())
+        exercise.map(Exercise::from)
     } else if files.is_program() {
-        files.program_exercise().map(|it| keep(it).into())
+        files.program_exercise().map(Exercise::from)
     } else {
-        files.exercise().map(|it| keep(it).into())
+        files.exercise().map(Exercise::from)
     };
     exercise.map_err(anyhow::Error::from_boxed)
 }

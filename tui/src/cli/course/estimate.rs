@@ -37,16 +37,16 @@ struct Estimate;
 pub(super) fn exercise() -> Exercise {
     Exercise {
         number: 122,
-        slug: "dying-disks",
-        topic: "faults",
-        title: TITLE,
+        slug: "dying-disks".to_owned(),
+        topic: "faults".to_owned(),
+        title: TITLE.to_owned(),
         kind: "estimate",
         answer_file: FILE,
         edited_file: FILE,
         summary: SUMMARY.to_owned(),
         hints: HINTS.map(wrapped).into(),
         solution: solution(WRITE, FILE, SOLUTION, &(wrapped(EXPLANATION) + "\n")),
-        grader: &Estimate,
+        grader: Box::new(Estimate),
     }
 }
 

@@ -10,9 +10,9 @@ use super::grader::Grader;
 
 pub(super) struct Exercise {
     pub(super) number: usize,
-    pub(super) slug: &'static str,
-    pub(super) topic: &'static str,
-    pub(super) title: &'static str,
+    pub(super) slug: String,
+    pub(super) topic: String,
+    pub(super) title: String,
     /// The name of the kind of task.
     pub(super) kind: &'static str,
     /// The path of the file that is graded, relative to the exercise's folder.
@@ -23,14 +23,24 @@ pub(super) struct Exercise {
     pub(super) hints: Vec<String>,
     /// A solution, with where to write it and why it is correct.
     pub(super) solution: String,
-    pub(super) grader: &'static dyn Grader,
+    pub(super) grader: Box<dyn Grader>,
 }
 
 /// Returns the built-in exercises, in the order of their numbers.
 pub(super) fn built_in() -> Vec<Exercise> {
-    let mut all = Vec::from_iter(course::EXERCISES.iter().map(Exercise::from));
-    all.extend(course::PROGRAM_EXERCISES.iter().map(Exercise::from));
-    all.extend(course::DIAGNOSIS_EXERCISES.iter().map(Exercise::from));
+    let mut all = Vec::from_iter(course::EXERCISES.iter().cloned().map(Exercise::from));
+    all.extend(
+        course::PROGRAM_EXERCISES
+            .iter()
+            .cloned()
+            .map(Exercise::from),
+    );
+    all.extend(
+        course::DIAGNOSIS_EXERCISES
+            .iter()
+            .cloned()
+            .map(Exercise::from),
+    );
     all.extend(
         sql::CATALOG
             .iter()
@@ -75,7 +85,7 @@ impl Exercise {
 
     /// Estimates the time that a learner needs, from the kind and the size of the task.
     pub(super) fn minutes(&self) -> usize {
-        match (self.slug, self.kind) {
+        match (&*self.slug, self.kind) {
             ("raft", _) => 15 * 60,
             ("power-cuts", _) => 4 * 60,
             ("efficient-broadcast" | "replicated-counter", _) => 2 * 60,
@@ -108,8 +118,8 @@ pub(super) fn solution(action: &str, file: &str, answer: &str, explanation: &str
     format!("{action} {file}:\n\n{answer}\n{explanation}")
 }
 
-impl From<&'static course::Exercise> for Exercise {
-    fn from(it: &'static course::Exercise) -> Self {
+impl From<course::Exercise> for Exercise {
+    fn from(it: course::Exercise) -> Self {
         let action = match it.kind {
             Kind::Predict | Kind::Build => WRITE,
             Kind::Configure => "Change these settings (`a.b` is the field `b` of the table `a`) in",
@@ -118,40 +128,41 @@ impl From<&'static course::Exercise> for Exercise {
         let file = it.kind.answer_file();
         Self {
             number: it.number(),
-            slug: it.slug,
-            topic: it.topic,
-            title: it.title(),
+            slug: it.slug.to_string(),
+            topic: it.topic.to_string(),
+            title: it.title().to_owned(),
             kind: it.kind.name(),
             answer_file: file,
             edited_file: file,
             summary: it.summary(),
             hints: it.hints(),
-            solution: solution(action, file, it.solution, it.explanation),
-            grader: it,
+            solution: solution(action, file, &it.solution, &it.explanation),
+            grader: Box::new(it),
         }
     }
 }
 
-impl From<&'static ProgramExercise> for Exercise {
-    fn from(it: &'static ProgramExercise) -> Self {
-        let (texts, file) = (it.texts(), "main.py");
+impl From<ProgramExercise> for Exercise {
+    fn from(it: ProgramExercise) -> Self {
+        let (texts, file) = (it.texts().clone(), "main.py");
         Self {
             kind: "program",
             answer_file: ProgramExercise::ANSWER_FILE,
             edited_file: file,
-            solution: solution(WRITE, file, texts.solution, texts.explanation),
-            grader: it,
+            solution: solution(WRITE, file, &texts.solution, &texts.explanation),
+            grader: Box::new(it),
             ..texts.into()
         }
     }
 }
 
-impl From<&'static DiagnosisExercise> for Exercise {
-    fn from(it: &'static DiagnosisExercise) -> Self {
+impl From<DiagnosisExercise> for Exercise {
+    fn from(it: DiagnosisExercise) -> Self {
+        let texts = it.texts().clone();
         Self {
             kind: "diagnose",
-            grader: it,
-            ..it.texts().into()
+            grader: Box::new(it),
+            ..texts.into()
         }
     }
 }
@@ -161,16 +172,16 @@ impl From<&'static sql::Exercise> for Exercise {
         let file = it.answer_file();
         Self {
             number: it.number,
-            slug: it.slug,
-            topic: it.topic,
-            title: it.title,
+            slug: it.slug.to_owned(),
+            topic: it.topic.to_owned(),
+            title: it.title.to_owned(),
             kind: it.language().name(),
             answer_file: file,
             edited_file: file,
             summary: it.summary.to_owned(),
             hints: it.hints.iter().copied().map(wrapped).collect(),
             solution: solution(WRITE, file, it.solution, &(wrapped(it.explanation) + "\n")),
-            grader: it,
+            grader: Box::new(it),
         }
     }
 }
@@ -180,16 +191,16 @@ impl From<&'static encoding::Exercise> for Exercise {
         let file = it.answer_file;
         Self {
             number: it.number,
-            slug: it.slug,
-            topic: it.topic,
-            title: it.title,
+            slug: it.slug.to_owned(),
+            topic: it.topic.to_owned(),
+            title: it.title.to_owned(),
             kind: it.kind(),
             answer_file: file,
             edited_file: file,
             summary: it.summary.to_owned(),
             hints: it.hints.iter().copied().map(wrapped).collect(),
             solution: solution(WRITE, file, it.solution, &(wrapped(it.explanation) + "\n")),
-            grader: it,
+            grader: Box::new(it),
         }
     }
 }

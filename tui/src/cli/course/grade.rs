@@ -9,7 +9,7 @@ use clap::{Args, ValueEnum};
 use seedbed_course::{Grade, Kind, Status};
 use seedbed_text::csv::{needs_apostrophe, push_field};
 use seedbed_text::visible;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::assign::{Keys, Version};
 use super::catalog::Catalog;
@@ -21,9 +21,6 @@ use crate::cli::arguments::wildcards;
 use crate::cli::arguments::{JobsArgs, described};
 use crate::cli::output::{print_exactly, print_file, tell};
 use crate::cli::{progress, workers};
-
-/// The points for an exercise that is passed.
-const FULL_SCORE: usize = 100;
 
 /// The reason in the rows of an assigned learner who has no folder.
 const ABSENT: &str = "None of the graded folders has this learner's name.";
@@ -80,7 +77,7 @@ struct Learner<'a> {
 #[derive(Serialize)]
 struct Row {
     exercise: usize,
-    name: &'static str,
+    name: String,
     kind: &'static str,
     status: Status,
     steps: Option<usize>,
@@ -89,36 +86,16 @@ struct Row {
 }
 
 impl Row {
-    fn new(exercise: &Exercise, grade: Grade, score: usize) -> Self {
+    fn new(exercise: &Exercise, grade: Grade) -> Self {
         Self {
             exercise: exercise.number,
-            name: exercise.slug,
+            name: exercise.slug.clone(),
             kind: exercise.kind,
             status: grade.status,
             steps: grade.steps,
             reason: grade.reason,
-            score,
+            score: grade.score,
         }
-    }
-}
-
-/// A grade with its points, as the child process reports it.
-#[derive(Serialize, Deserialize)]
-struct Scored {
-    #[serde(flatten)]
-    grade: Grade,
-    /// The points, out of [`FULL_SCORE`].
-    score: usize,
-}
-
-impl From<Grade> for Scored {
-    fn from(grade: Grade) -> Self {
-        let score = if grade.status == Status::Passed {
-            FULL_SCORE
-        } else {
-            0
-        };
-        Self { grade, score }
     }
 }
 
@@ -177,21 +154,20 @@ pub(super) fn grade(catalog: &Catalog, options: &Options) -> anyhow::Result<()> 
             .get(learner)
             .and_then(|it| it.get(&exercise.number))
             .copied();
-        let Scored { grade, score } = match refusal.flatten() {
+        let grade = match refusal.flatten() {
             _ if version.is_none() && folders[learner].is_sealed(exercise) => Grade::invalid(
                 "The answer is for an assignment; name its folder with --assignment.",
-            )
-            .into(),
-            Some(grade) => grade.into(),
+            ),
+            Some(grade) => grade,
             None => grade_isolated(&folders[learner], exercise, version, options.limits)?,
         };
         bar.inc(1);
-        Ok(Row::new(exercise, grade, score))
+        Ok(Row::new(exercise, grade))
     });
     bar.finish_and_clear();
     let mut rows = rows?.into_iter().collect::<anyhow::Result<Vec<_>>>()?;
     for name in assignment.iter().flat_map(|keys| keys.absent(&class)) {
-        let missing = |exercise| Row::new(exercise, Grade::new(Status::Missing, ABSENT), 0);
+        let missing = |exercise| Row::new(exercise, Grade::new(Status::Missing, ABSENT));
         rows.extend(exercises.iter().copied().map(missing));
         paths.push(name.into());
     }
@@ -228,15 +204,12 @@ pub(super) fn grade_one(
         exercise.grader.as_build().is_none(),
         "a build exercise is not graded by simulation"
     );
-    let graded = match key.and_then(|it| exercise.grader.assign(it)) {
-        Some(version) => Some(version.map_or_else(|it| (it, 0), |it| it.grade(file.answer()))),
-        None => exercise.grader.grade_with_score(file.answer()),
+    let grade = match key.and_then(|it| exercise.grader.assign(it)) {
+        Some(Ok(version)) => version.grade(file.answer()),
+        Some(Err(invalid)) => invalid,
+        None => exercise.grader.grade(file.answer(), &|_| {}),
     };
-    let scored = match graded {
-        Some((grade, score)) => Scored { grade, score },
-        None => exercise.grader.grade(file.answer(), &|_| {}).into(),
-    };
-    print_exactly(&serde_json::to_string(&scored)?)
+    print_exactly(&serde_json::to_string(&grade)?)
 }
 
 /// Finds the course folder of a submission. A learner may hand in either the course folder itself
@@ -280,16 +253,16 @@ fn grade_isolated(
     exercise: &Exercise,
     version: Option<Version<'_>>,
     limits: Limits,
-) -> anyhow::Result<Scored> {
+) -> anyhow::Result<Grade> {
     if !folder.has_started(exercise) {
-        return Ok(Grade::new(Status::Missing, "").into());
+        return Ok(Grade::new(Status::Missing, ""));
     }
     let file = match folder.read_answer(exercise) {
         Ok(file) => file,
-        Err(error) => return Ok(Grade::invalid(&format!("{error:#}")).into()),
+        Err(error) => return Ok(Grade::invalid(&format!("{error:#}"))),
     };
     if let Some(build) = exercise.grader.as_build() {
-        return compile::grade(build, &file.text, limits, &|_| {}).map(Into::into);
+        return compile::grade(build, &file.text, limits, &|_| {});
     }
     // Stored answers need no run, and so no process of their own.
     if let Some(Version {
@@ -298,28 +271,26 @@ fn grade_isolated(
     }) = version
         && let Some(assignable) = exercise.grader.as_assignable()
     {
-        let (grade, score) = answers.grade(assignable, key, file.answer());
-        return Ok(Scored { grade, score });
+        return Ok(answers.grade(assignable, key, file.answer()));
     }
     let limits = exercise.grader.limits(limits);
     let mut command = limits.command(env::current_exe().context("can't find the seedbed program")?);
     command
         .current_dir(folder.root())
-        .args(["course", "grade-one", exercise.slug]);
+        .args(["course", "grade-one", &exercise.slug]);
     command.args(version.map(|version| format!("--key={}", version.key)));
     if let Some(from) = &folder.catalog.from {
         command.arg("--from").arg(std::path::absolute(from)?);
     }
     // The grade is on the last line, because a note may precede it.
     Ok(match limits.run(&mut command)? {
-        Ending::OverLimit(grade) => grade.into(),
+        Ending::OverLimit(grade) => grade,
         Ending::Succeeded(output) | Ending::Failed(output) => {
             serde_json::from_str(output.lines().last().unwrap_or_default()).unwrap_or_else(|_| {
                 Grade::invalid(&format!(
                     "The grader stopped on this answer: {}",
                     output.trim()
                 ))
-                .into()
             })
         }
     })

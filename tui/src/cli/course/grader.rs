@@ -25,11 +25,6 @@ pub(super) trait Grader: Sync {
     /// Panics if the answer [needs a compiler](Self::as_build).
     fn grade(&self, answer: Answer<'_>, progress: &dyn Fn(RunCount)) -> Grade;
 
-    /// Returns a grade and its score out of 100, if the exercise gives partial credit.
-    fn grade_with_score(&self, answer: Answer<'_>) -> Option<(Grade, usize)> {
-        self.as_scenario()?.grade_with_score(answer)
-    }
-
     /// Returns a learner's version for assessed work, if the exercise has versions.
     fn assign(&self, _key: u64) -> Option<Result<Assigned, Grade>> {
         None
@@ -121,10 +116,6 @@ impl Grader for DiagnosisExercise {
         self.grade(answer)
     }
 
-    fn grade_with_score(&self, answer: Answer<'_>) -> Option<(Grade, usize)> {
-        Some(self.grade_with_score(answer))
-    }
-
     fn assign(&self, key: u64) -> Option<Result<Assigned, Grade>> {
         Some(self.assign(key))
     }
@@ -165,13 +156,13 @@ impl Grader for ProgramExercise {
     }
 }
 
-impl Grader for sql::Exercise {
+impl Grader for &sql::Exercise {
     fn task(&self) -> anyhow::Result<Task> {
         Ok((self.instructions(), self.files()))
     }
 
     fn grade(&self, answer: Answer<'_>, _: &dyn Fn(RunCount)) -> Grade {
-        let grade = self.grade(answer.file, answer.text);
+        let grade = (*self).grade(answer.file, answer.text);
         let status = match grade.status {
             sql::Status::Passed => Status::Passed,
             sql::Status::Invalid => Status::Invalid,
@@ -186,13 +177,13 @@ impl Grader for sql::Exercise {
     }
 }
 
-impl Grader for encoding::Exercise {
+impl Grader for &encoding::Exercise {
     fn task(&self) -> anyhow::Result<Task> {
         Ok((self.instructions(), self.files()))
     }
 
     fn grade(&self, answer: Answer<'_>, _: &dyn Fn(RunCount)) -> Grade {
-        match self.grade(answer.file, answer.text) {
+        match (*self).grade(answer.file, answer.text) {
             Ok(it) if it.passed => with_story(Grade::new(Status::Passed, it.reason), it.details),
             Ok(it) => with_story(Grade::new(Status::Failed, it.reason), it.details),
             Err(mistake) => Grade::invalid(&mistake.to_string()),

@@ -54,7 +54,7 @@ impl Progress {
 
     pub(super) fn of(&self, exercise: &Exercise) -> Record {
         self.exercises
-            .get(exercise.slug)
+            .get(&exercise.slug)
             .cloned()
             .unwrap_or_default()
     }
@@ -69,7 +69,7 @@ impl Progress {
         let path = folder.progress_path();
         let saved = output::locked(&path, || {
             let mut progress = Self::load(folder)?;
-            let slug = exercise.slug.to_owned();
+            let slug = exercise.slug.clone();
             change(progress.exercises.entry(slug).or_default());
             let json = serde_json::to_string_pretty(&progress)?;
             OutputFile::new(&path, true)?.write(|out| writeln!(out, "{json}"))?;

@@ -113,11 +113,11 @@ pub(super) fn lab(
     )
 }
 
-fn scenario_exercise(
+fn scenario_exercise<'a>(
     folder: &Folder<'_>,
-    exercise: &Exercise,
-) -> anyhow::Result<&'static course::Exercise> {
-    let grader = exercise.grader;
+    exercise: &'a Exercise,
+) -> anyhow::Result<&'a course::Exercise> {
+    let grader = &exercise.grader;
     if let Some(source) = grader.as_scenario() {
         return Ok(source);
     }

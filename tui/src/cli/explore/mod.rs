@@ -259,7 +259,7 @@ mod tests {
             "sloppy-quorum",
             "five-levels",
         ];
-        for exercise in chosen(simulated, |it| cheap.contains(&it.slug)) {
+        for exercise in chosen(simulated, |it| cheap.contains(&&*it.slug)) {
             let answer = Answer {
                 file: "answer.toml",
                 text: &exercise.skeleton(),
