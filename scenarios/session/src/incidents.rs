@@ -8,7 +8,6 @@
 
 use std::sync::Arc;
 
-use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::checkers::story::{object, the_update};
 use seedbed_checkers::checkers::{self, CatalogEntry, dataflow};
 use seedbed_checkers::history::{Function, History, Operation, Value};
@@ -217,68 +216,47 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
             ..reply
         }
     };
-    let by_family = |kind| {
-        let cause = run.cause(finding, |_| String::new());
-        at(kind, cause.and_then(|it| it.moment))
-    };
-    if let Some(event) = run.evidence.violation_event(finding.guarantee.name) {
-        let kind = if finding.guarantee == checkers::invariants::NO_PANIC {
-            IncidentKind::Panic
-        } else {
-            IncidentKind::BrokenInvariant
-        };
-        return at(kind, Some(run.event(event)));
+    let check = finding.guarantee.name;
+    let own_kind = checkers::find(check).and_then(|entry| entry.incident);
+    if let Some(event) = run.evidence.violation_event(check) {
+        // An invariant of a user's protocol is in no catalogue.
+        let kind = own_kind.filter(|_| checkers::invariants::includes(check));
+        return at(
+            kind.unwrap_or(IncidentKind::BrokenInvariant),
+            Some(run.event(event)),
+        );
     }
-    let has_clues = run.evidence.clues().is_some();
-    match (finding.guarantee.name, culprit) {
-        (dataflow::LOST_FIELD, _) => by_family(IncidentKind::LostField),
-        (dataflow::DECODING_ERROR, _) => by_family(IncidentKind::DecodingError),
-        (dataflow::LOST_EFFECT, _) => by_family(IncidentKind::LostEffect),
-        (dataflow::LOST_RECORD, _) => by_family(IncidentKind::LostWrite),
-        (dataflow::LOST_MESSAGE, _) => by_family(IncidentKind::LostMessage),
-        (dataflow::DERIVED_DATA, _) => by_family(IncidentKind::WrongDerivedData),
-        (dataflow::STALE_READ, _) => by_family(IncidentKind::StaleRecord),
-        (dataflow::REUSED_OFFSET, _) => by_family(IncidentKind::ReusedOffset),
-        (dataflow::UNFINISHED_WORK, _) => by_family(IncidentKind::UnfinishedWork),
-        (dataflow::EXCLUSIVE_LOCKS, _) => by_family(IncidentKind::BrokenLock),
-        (dataflow::STALE_CACHE, _) => by_family(IncidentKind::StaleCache),
-        (dataflow::LOST_UPDATE, _) if has_clues => by_family(IncidentKind::LostUpdate),
-        ("convergence", _) if has_clues => by_family(IncidentKind::Divergence),
-        (dataflow::REPEATED_EFFECT, _) => by_family(IncidentKind::DuplicatedEffect),
-        (dataflow::STUCK_CONSUMER, _) => by_family(IncidentKind::StuckConsumer),
-        (dataflow::RECOVERY, _) => by_family(IncidentKind::NoRecovery),
-        ("convergence" | "no-divergent-handler", _) => {
+    let kind = own_kind.unwrap_or(IncidentKind::UnexpectedResult);
+    // A family that runs its own checks also knows where their violations began.
+    if dataflow::CATALOG.iter().any(|entry| entry.name == check)
+        || run.evidence.clues().is_some() && [dataflow::LOST_UPDATE, "convergence"].contains(&check)
+    {
+        let cause = run.cause(finding, |_| String::new());
+        return at(kind, cause.and_then(|it| it.moment));
+    }
+    match (check, culprit) {
+        _ if kind == IncidentKind::Divergence => {
             let key = KeyHistory::of_divergence(run, culprit);
-            at(IncidentKind::Divergence, key.and_then(|it| it.parting(run)))
-        }
-        (check, _) if IsolationLevel::find(check).is_some() => {
-            at_reply(IncidentKind::IsolationAnomaly)
+            at(kind, key.and_then(|it| it.parting(run)))
         }
         ("no-lost-element", _) if finding.operations.len() > 1 => at_reply(IncidentKind::LostWrite),
-        ("counter-sum", _) => at_reply(IncidentKind::UnexpectedResult),
-        ("atomicity", _) => at(
-            IncidentKind::BrokenAtomicity,
-            culprit.and_then(|it| run.loss_of_commit(it)),
-        ),
-        (checkers::global_index::NAME, _) => at_reply(IncidentKind::StaleIndex),
-        (checkers::ownership::NAME, _) => at_reply(IncidentKind::SplitBrain),
+        ("counter-sum", _) => at_reply(kind),
+        ("atomicity", _) => at(kind, culprit.and_then(|it| run.loss_of_commit(it))),
         (super::NO_SELF_STOP, _) => {
             let mut events = run.between(EventId(1), run.last.event);
             let halt = events.find(|event| matches!(event.what, What::Halt { .. }));
             at(IncidentKind::NoRecovery, halt)
         }
-        ("liveness", Some(last)) if checkers::workloads::is_final(last) => {
-            at_reply(IncidentKind::NoRecovery)
-        }
-        ("liveness", _) => at(IncidentKind::NoRecovery, Some(failed_recovery(run))),
-        (check, _) if check.starts_with("availability") => (run.scenario.expectations.iter())
+        ("liveness", Some(last)) if checkers::workloads::is_final(last) => at_reply(kind),
+        ("liveness", _) => at(kind, Some(failed_recovery(run))),
+        _ if kind == IncidentKind::Outage => (run.scenario.expectations.iter())
             .filter_map(|expectation| expectation.terms.outage)
             .chain([Span::MAX])
             .flat_map(|limit| outages_for(&run.history, check, limit))
             .find(|(outage, _)| outage.to == finding.at)
             .and_then(|(outage, selection)| outage_start(run, outage, selection))
             .or_else(|| Some(unserved(run, witness().min_by_key(|it| it.id)?)))
-            .unwrap_or_else(|| at_reply(IncidentKind::Outage)),
+            .unwrap_or_else(|| at_reply(kind)),
         ("durability", Some(last)) if last.executes() && run.losing_failover(last).is_none() => {
             let node = run.answer(last).map(|it| it.node);
             let restart = run.events_at(finding.at).last().unwrap_or(run.last);
@@ -327,7 +305,7 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
         ("no-sibling-explosion", Some(last)) => {
             let limit = finding.guarantee.terms.siblings;
             at(
-                IncidentKind::TooManySiblings,
+                kind,
                 limit.and_then(|limit| sibling_excess(run, &last.key, limit)),
             )
         }
@@ -340,11 +318,11 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
                     operation: Some(it),
                 })
             })
-            .unwrap_or_else(|| at_reply(IncidentKind::SplitBrain)),
+            .unwrap_or_else(|| at_reply(kind)),
         ("no-lost-update", _) => culprit
             .and_then(|it| lost_addition(run, &it.key))
-            .unwrap_or_else(|| at_reply(IncidentKind::LostUpdate)),
-        ("no-reused-number", _) => at_reply(IncidentKind::ReusedNumber),
+            .unwrap_or_else(|| at_reply(kind)),
+        _ if own_kind.is_some() => at_reply(kind),
         (_, Some(last)) if missed_update(&run.history, last, &finding.operations).is_some() => {
             at_reply(IncidentKind::StaleRead)
         }

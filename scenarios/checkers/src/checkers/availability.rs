@@ -26,7 +26,10 @@ use crate::history::{Operation, OperationId};
 use crate::measures::{Access, Outage, Selection, outages_by_group};
 
 use super::story::{clock, object, tell, user};
-use super::{CatalogEntry, Disturbance, JudgeKind, Question, Ruling, Term, Unsupported, Witness};
+use super::{
+    CatalogEntry, Disturbance, IncidentKind, JudgeKind, Question, Ruling, Term, Unsupported,
+    Witness,
+};
 
 /// The maximum number of operations described for one outage.
 const DESCRIBED_OPERATIONS_MAX: usize = 4;
@@ -39,12 +42,14 @@ pub(super) const RESTRICTED: &[CatalogEntry] = &[
         promise: "Reads are served: outages and recovery after faults stay within given limits.",
         kind: JudgeKind::History(|question| check_only(question, Some(Access::Reads))),
         terms: &[Term::Outage, Term::Recovery, Term::Failures],
+        incident: Some(IncidentKind::Outage),
     },
     CatalogEntry {
         name: "availability-of-writes",
         promise: "Writes are served: outages and recovery after faults stay within given limits.",
         kind: JudgeKind::History(|question| check_only(question, Some(Access::Writes))),
         terms: &[Term::Outage, Term::Recovery, Term::Failures],
+        incident: Some(IncidentKind::Outage),
     },
 ];
 

@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 
 use super::story::{clock, shorten};
-use super::{CatalogEntry, JudgeKind, Judgement, Question, Ruling, Terms, Verdict, Witness};
+use super::{
+    CatalogEntry, IncidentKind, JudgeKind, Judgement, Question, Ruling, Terms, Verdict, Witness,
+};
 
 /// The name of the check.
 pub const NAME: &str = "no-stale-index";
@@ -17,6 +19,7 @@ pub(super) static ENTRY: CatalogEntry = CatalogEntry {
     promise: "Once a partitioned store is at rest, its global index agrees with its rows.",
     kind: JudgeKind::Contents(|_| Ok(Ruling::undecided("the run has no global index"))),
     terms: &[],
+    incident: Some(IncidentKind::StaleIndex),
 };
 
 /// The entries of an index, each as a row's key and the entry's position.

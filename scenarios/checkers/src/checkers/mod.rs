@@ -96,6 +96,7 @@ mod fingerprint;
 pub mod global_index;
 pub mod guarantee;
 mod holding;
+mod incident;
 pub mod invariants;
 pub mod isolation;
 mod ladder;
@@ -125,6 +126,7 @@ pub use check_id::{CheckId, Expectation, ExpectedVerdict};
 pub use coverage::{Coverage, Support};
 pub use durability::interim;
 pub use final_state::{FinalState, KeyRange, Probe, ReplicaContents};
+pub use incident::IncidentKind;
 pub use ladder::{Anomaly, Ladder, News};
 pub use liveness::PROBES_MAX;
 pub use question::{
@@ -194,6 +196,8 @@ pub struct CatalogEntry {
     pub kind: JudgeKind,
     /// The parameters that the checker accepts.
     pub terms: &'static [Term],
+    /// The kind of incident that a violation is, or `None` if its witness decides that.
+    pub incident: Option<IncidentKind>,
 }
 
 /// A function that creates an online checker at the start of a run, or returns `None` if online
@@ -229,6 +233,7 @@ pub static CATALOG: &[CatalogEntry] = &[
             visibility::read_your_writes::check,
         ),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "monotonic-reads",
@@ -238,6 +243,7 @@ pub static CATALOG: &[CatalogEntry] = &[
             visibility::monotonic_reads::check,
         ),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "monotonic-writes",
@@ -247,6 +253,7 @@ pub static CATALOG: &[CatalogEntry] = &[
             visibility::monotonic_writes::check,
         ),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "writes-follow-reads",
@@ -256,54 +263,63 @@ pub static CATALOG: &[CatalogEntry] = &[
             visibility::writes_follow_reads::check,
         ),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "pram",
         promise: "Everyone sees each session's updates in order, under one order of all updates.",
         kind: JudgeKind::Live(visibility::live::pram, visibility::pram::check),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "pram-per-process",
         promise: "Each session sees every other's updates in their order, whatever the others see.",
         kind: JudgeKind::History(causal::cm::check_pram),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "consistent-prefix",
         promise: "A session that sees an update also sees everything it depends on, from then on.",
         kind: JudgeKind::History(consistent_prefix::check),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "cc",
         promise: "Causal consistency: each read is explained by its causal past.",
         kind: JudgeKind::History(causal::cc::check),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "cm",
         promise: "Causal memory: one order of its causal past explains all reads of a session.",
         kind: JudgeKind::History(causal::cm::check),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "ccv",
         promise: "Causal convergence: one order of all updates explains each read by its causal past.",
         kind: JudgeKind::History(causal::ccv::check),
         terms: &[Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: sequential::NAME,
         promise: "One order of all operations respects each session's order and explains every result.",
         kind: JudgeKind::History(sequential::check),
         terms: &[Term::Model, Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: linearizable::NAME,
         promise: "Every operation takes effect at one moment between its beginning and its end.",
         kind: JudgeKind::History(linearizable::check),
         terms: &[Term::Model, Term::Budget],
+        incident: None,
     },
     CatalogEntry {
         name: "read-your-writes-in-real-time",
@@ -317,6 +333,7 @@ pub static CATALOG: &[CatalogEntry] = &[
             read_your_writes_in_real_time::check,
         ),
         terms: &[],
+        incident: None,
     },
     CatalogEntry {
         name: "read-your-writes-across-devices",
@@ -330,6 +347,7 @@ pub static CATALOG: &[CatalogEntry] = &[
             read_your_writes_in_real_time::check_across_devices,
         ),
         terms: &[],
+        incident: None,
     },
     CatalogEntry {
         name: "monotonic-reads-in-real-time",
@@ -343,90 +361,105 @@ pub static CATALOG: &[CatalogEntry] = &[
             monotonic_reads_in_real_time::check,
         ),
         terms: &[],
+        incident: None,
     },
     CatalogEntry {
         name: "convergence",
         promise: "After faults end and replication settles, all live replicas hold the same data.",
         kind: JudgeKind::Final(convergence::check),
         terms: &[],
+        incident: Some(IncidentKind::Divergence),
     },
     CatalogEntry {
         name: "durability",
         promise: "Acknowledged updates are present at the end, and refused ones are not.",
         kind: JudgeKind::Final(durability::check),
         terms: &[Term::Level],
+        incident: None,
     },
     CatalogEntry {
         name: "liveness",
         promise: "After faults end, the cluster settles and serves requests again.",
         kind: JudgeKind::Final(liveness::check),
         terms: &[],
+        incident: Some(IncidentKind::NoRecovery),
     },
     CatalogEntry {
         name: "bounded-staleness",
         promise: "No read is staler than a given number of versions or length of time.",
         kind: JudgeKind::Live(bounded_staleness::live::live, bounded_staleness::check),
         terms: &[Term::Versions, Term::Time],
+        incident: None,
     },
     CatalogEntry {
         name: "durability-throughout",
         promise: "Every later read reflects an acknowledged update.",
         kind: JudgeKind::History(durability::throughout::check),
         terms: &[],
+        incident: None,
     },
     CatalogEntry {
         name: "availability",
         promise: "Requests are served: outages and recovery after faults stay within given limits.",
         kind: JudgeKind::History(availability::check),
         terms: &[Term::Outage, Term::Recovery, Term::Failures],
+        incident: Some(IncidentKind::Outage),
     },
     CatalogEntry {
         name: "no-lost-update",
         promise: "Nobody overwrites an update that they have not seen.",
         kind: JudgeKind::Contents(conflicts::lost_update::check),
         terms: &[],
+        incident: Some(IncidentKind::LostUpdate),
     },
     CatalogEntry {
         name: "no-discarded-conflict",
         promise: "Neither of two concurrent acknowledged writes is silently discarded.",
         kind: JudgeKind::Contents(conflicts::discarded::check),
         terms: &[],
+        incident: None,
     },
     CatalogEntry {
         name: "no-resurrected-delete",
         promise: "Deleted data does not come back.",
         kind: JudgeKind::Contents(conflicts::resurrected::check),
         terms: &[],
+        incident: None,
     },
     CatalogEntry {
         name: "no-duplicated-effect",
         promise: "An operation requested once takes effect once.",
         kind: JudgeKind::Contents(conflicts::duplicated::check),
         terms: &[],
+        incident: Some(IncidentKind::DuplicatedEffect),
     },
     CatalogEntry {
         name: "no-sibling-explosion",
         promise: "No key has more than a given number of siblings.",
         kind: JudgeKind::Contents(conflicts::siblings::check),
         terms: &[Term::Siblings],
+        incident: Some(IncidentKind::TooManySiblings),
     },
     CatalogEntry {
         name: "no-split-brain",
         promise: "Two replicas never accept incompatible updates.",
         kind: JudgeKind::History(conflicts::split_brain::check),
         terms: &[],
+        incident: Some(IncidentKind::SplitBrain),
     },
     CatalogEntry {
         name: "no-reused-number",
         promise: "The store never assigns the same number twice.",
         kind: JudgeKind::History(conflicts::reused::check),
         terms: &[],
+        incident: Some(IncidentKind::ReusedNumber),
     },
     CatalogEntry {
         name: "no-divergent-handler",
         promise: "Replicas resolve the same conflict in the same way.",
         kind: JudgeKind::Contents(conflicts::divergent::check),
         terms: &[],
+        incident: Some(IncidentKind::Divergence),
     },
 ];
 

@@ -6,7 +6,9 @@
 
 use super::dataflow::DamageLog;
 use super::story::clock;
-use super::{CatalogEntry, JudgeKind, Judgement, Question, Ruling, Terms, Verdict, Witness};
+use super::{
+    CatalogEntry, IncidentKind, JudgeKind, Judgement, Question, Ruling, Terms, Verdict, Witness,
+};
 
 /// The name of the check.
 pub const NAME: &str = "one-owner";
@@ -18,6 +20,7 @@ pub(super) static ENTRY: CatalogEntry = CatalogEntry {
     // The run supplies the verdict, because it has the reports of the nodes.
     kind: JudgeKind::Contents(|_| Ok(Ruling::undecided("the run has no partitions that move"))),
     terms: &[],
+    incident: Some(IncidentKind::SplitBrain),
 };
 
 /// Returns the verdict. `reports` is `None` if the host does not collect them.

@@ -14,7 +14,9 @@ use seedbed_ordered::{SortedMap, SortedSet};
 
 use super::isolation::{Access, introduce, transaction_name, untagged};
 use super::story::{abbreviate, clock, shorten};
-use super::{CatalogEntry, JudgeKind, Question, ReplicaContents, Ruling, Unsupported, Witness};
+use super::{
+    CatalogEntry, IncidentKind, JudgeKind, Question, ReplicaContents, Ruling, Unsupported, Witness,
+};
 use crate::history::{History, Operation, OperationId, Value};
 use crate::measures::Loss;
 
@@ -24,6 +26,7 @@ pub(super) static ENTRY: CatalogEntry = CatalogEntry {
     promise: "The final contents hold all of a committed transaction's writes, and none of a failed one's.",
     kind: JudgeKind::Contents(check),
     terms: &[],
+    incident: Some(IncidentKind::BrokenAtomicity),
 };
 
 struct Write {

@@ -42,7 +42,8 @@ pub use recovery::{check_recovery, needs_twin, recovery_time};
 
 use super::story::{clock, user};
 use super::{
-    CatalogEntry, FinalState, JudgeKind, Judgement, Question, Ruling, Terms, Verdict, Witness,
+    CatalogEntry, FinalState, IncidentKind, JudgeKind, Judgement, Question, Ruling, Terms, Verdict,
+    Witness,
 };
 use crate::history::{Completion, History, Operation, OperationId};
 
@@ -84,13 +85,14 @@ pub const EXCLUSIVE_LOCKS: &str = "exclusive-locks";
 /// The number of characters of a statement or a record that a story shows.
 const QUOTED_CHARS_MAX: usize = 120;
 
-const fn entry(name: &'static str, promise: &'static str) -> CatalogEntry {
+const fn entry(name: &'static str, incident: IncidentKind, promise: &'static str) -> CatalogEntry {
     CatalogEntry {
         name,
         promise,
         // The run supplies the verdict, because it has the description of the system.
         kind: JudgeKind::History(|_| Ok(Ruling::undecided("the run has no request handlers"))),
         terms: &[],
+        incident: Some(incident),
     }
 }
 
@@ -98,58 +100,72 @@ const fn entry(name: &'static str, promise: &'static str) -> CatalogEntry {
 pub static CATALOG: &[CatalogEntry] = &[
     entry(
         LOST_FIELD,
+        IncidentKind::LostField,
         "No version of the code loses or misreads a field that another version wrote.",
     ),
     entry(
         DECODING_ERROR,
+        IncidentKind::DecodingError,
         "Every version of the code can decode the records that reach it.",
     ),
     entry(
         LOST_EFFECT,
+        IncidentKind::LostEffect,
         "Each effect of an acknowledged request is applied, or its message is still with a broker.",
     ),
     entry(
         REPEATED_EFFECT,
+        IncidentKind::DuplicatedEffect,
         "No effect of a request is applied more than once.",
     ),
     entry(
         STUCK_CONSUMER,
+        IncidentKind::StuckConsumer,
         "After faults end, every consumer's backlog keeps moving.",
     ),
     entry(
         RECOVERY,
+        IncidentKind::NoRecovery,
         "After the last fault, rollout, job or burst of load, requests succeed as they do without it.",
     ),
     entry(
         LOST_RECORD,
+        IncidentKind::LostWrite,
         "A record that an acknowledged request wrote stays until it is replaced or deleted.",
     ),
     entry(
         LOST_MESSAGE,
+        IncidentKind::LostMessage,
         "Each message of an acknowledged request is handled, or is still with its broker.",
     ),
     entry(
         STALE_CACHE,
+        IncidentKind::StaleCache,
         "Once the work of a write has ended, no cache keeps the record that it replaced.",
     ),
     entry(
         DERIVED_DATA,
+        IncidentKind::WrongDerivedData,
         "Once the system is at rest, a cache, index or total agrees with its source.",
     ),
     entry(
         STALE_READ,
+        IncidentKind::StaleRecord,
         "A handler's read sees every write that the store had confirmed before it.",
     ),
     entry(
         REUSED_OFFSET,
+        IncidentKind::ReusedOffset,
         "A log never delivers two different messages under one offset.",
     ),
     entry(
         UNFINISHED_WORK,
+        IncidentKind::UnfinishedWork,
         "A request does all its work or none, and no message ends as a dead letter or in a backlog.",
     ),
     entry(
         EXCLUSIVE_LOCKS,
+        IncidentKind::BrokenLock,
         "Only the latest holder of a lock changes anything, and every lock is freed in the end.",
     ),
 ];

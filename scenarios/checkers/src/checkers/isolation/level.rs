@@ -1,6 +1,6 @@
 //! The isolation levels, their implications, and their entries in the catalogue of checkers.
 
-use crate::checkers::{CatalogEntry, JudgeKind, Term};
+use crate::checkers::{CatalogEntry, IncidentKind, JudgeKind, Term};
 
 use super::DependencyKind;
 
@@ -20,6 +20,7 @@ macro_rules! levels {
             promise: $promise,
             kind: JudgeKind::History(|question| super::check(question, IsolationLevel::$level)),
             terms: &[Term::Budget],
+            incident: Some(IncidentKind::IsolationAnomaly),
         },)*];
 
         impl IsolationLevel {

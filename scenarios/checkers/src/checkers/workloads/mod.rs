@@ -47,6 +47,7 @@ const fn entry(name: &'static str, promise: &'static str, check: Check) -> Catal
         promise,
         kind: JudgeKind::History(check),
         terms: &[],
+        incident: None,
     }
 }
 
