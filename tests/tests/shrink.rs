@@ -589,6 +589,6 @@ fn a_setting_that_only_keeps_a_step_from_beginning_is_no_cure() {
          expect = [{ check = 'linearizable', verdict = 'holds' }]",
     );
     let small = shrunk(&scenario, 1, Planted::default(), None).unwrap();
-    let subjects = Vec::from_iter(small.reasons.iter().map(|it| &it.about));
+    let subjects = Vec::from_iter(small.reasons.iter().map(|it| it.about.to_string()));
     assert_eq!(subjects, ["step 2"], "{}", small.to_text());
 }

@@ -340,7 +340,7 @@ fn a_join_and_a_departure_that_undo_a_delete_are_kept_and_moved() {
     let reasons = small
         .reasons
         .iter()
-        .filter(|it| it.about == "setting membership");
+        .filter(|it| it.about.to_string() == "setting membership");
     assert_eq!(reasons.count(), 2, "{text}");
 }
 

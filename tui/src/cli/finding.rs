@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use seedbed_explain::search::shrink::Shrunk;
+use seedbed_explain::search::shrink::{About, Shrunk};
 use seedbed_explain::search::{Finding, why};
 use seedbed_model::file::Scenario;
 use seedbed_report::run_command;
@@ -122,7 +122,7 @@ impl Saved {
             );
         }
         let mut reasons = self.shrunk.iter().flat_map(|it| &it.reasons);
-        if reasons.any(|it| it.about.starts_with("setting")) {
+        if reasons.any(|it| matches!(it.about, About::Setting(_))) {
             text += "\nA setting might just change this run's timing. To test it, search again with --set.\n";
         }
         text

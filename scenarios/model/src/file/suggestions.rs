@@ -3,7 +3,7 @@
 //! Only the syntax of an assignment is checked here, so a file stays valid even if an edit removes
 //! something that a suggestion refers to.
 
-use super::edit::{Assignment, EditError};
+use super::edit::{Assignment, Malformed};
 use super::fields::{self, Form, Pass, fields, form};
 use super::model::Suggestion;
 use super::near::quoted;
@@ -46,11 +46,11 @@ pub(super) fn assignments() -> Form<'static, Vec<String>> {
 
 fn read_assignment(value: &Value<'_>) -> Option<String> {
     let text = value.text(TEXT_BYTES_MAX)?;
-    if let Err(EditError::Assignment { reason, .. }) = Assignment::parse(text) {
+    if let Err(malformed) = Assignment::read(text) {
         let message = format!("has {}, which is not an assignment", quoted(text));
-        value.wrong(&message, |problem| match reason.strip_prefix("expected ") {
-            Some(expected) => problem.expected(expected),
-            None => problem.expected("SETTING=VALUE").help(&reason),
+        value.wrong(&message, |problem| match malformed {
+            Malformed::Expected(expected) => problem.expected(expected),
+            Malformed::Value(reason) => problem.expected("SETTING=VALUE").help(&reason),
         });
     }
     Some(text.to_owned())

@@ -169,7 +169,7 @@ fn table(plan: &Plan, core: &Core, chart: &SectionView) -> Option<TableView> {
     if let Some(commit) = chart
         .marks
         .iter()
-        .find(|it| it.words.starts_with("committed"))
+        .find(|it| it.is_commit)
     {
         let cells = (first..=last)
             .map(|it| TableCell::new(if it <= commit.at { "✓" } else { "" }, Tone::Good));

@@ -107,7 +107,7 @@ impl Comparison {
             matches!(&it.of, Of::Measure { name, .. } if name == RECOVERY_TIME)
                 && it.designs[design].runs < it.designs[against].runs
         });
-        if recovers_less_often && !caveat.violates.iter().any(|it| it.starts_with(RECOVERY)) {
+        if recovers_less_often && !caveat.violates.iter().any(|it| it == RECOVERY) {
             caveat.violates.push(RECOVERY.to_owned());
         }
         let lists = [&caveat.violates, &caveat.not_checked, &caveat.less_work];

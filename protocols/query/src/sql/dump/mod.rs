@@ -344,8 +344,10 @@ impl Loader<'_, '_> {
 
     /// Places an error, which may well follow from something that was left out.
     fn locate(&self, error: Error) -> DumpError {
-        let is_cause = |it: &String| error.help.is_none() && it.starts_with("left out");
-        let cause = self.describe_differences().into_iter().find(is_cause);
+        // The differences are sorted, and what was left out comes first.
+        let first = self.differences.first().map(|(difference, _)| *difference);
+        let is_cause = error.help.is_none() && first == Some(Difference::LeftOut);
+        let cause = is_cause.then(|| self.describe_differences().swap_remove(0));
         self.reader.locate(match cause {
             Some(cause) => error.help(format!("Until here, this was {cause}")),
             None => error,

@@ -4,6 +4,8 @@
 //! A reason is reported only if the run that it describes was performed, and the check held in
 //! it.
 
+use std::fmt;
+
 use seedbed_checkers::checkers::story::{quote_or_nothing, shorten};
 use seedbed_checkers::history::{Function, Operation};
 use seedbed_model::families::{Ability, Routing};
@@ -14,7 +16,7 @@ use seedbed_session::changes::{describe_assignments, describe_interception};
 use seedbed_session::{Keep, NodeLabels};
 use seedbed_sim::{Instant, MessageFate, MessageName, MessageSent, NodeId, ScheduledMessage, Span};
 use seedbed_view::view::Window;
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use super::lab::Goal;
 use super::settings::unusual;
@@ -25,13 +27,45 @@ use crate::search::timed::{self, TimedSetting};
 /// An element of the scenario that is necessary for the violation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Reason {
-    /// The element concerned, such as `step 2`, `fault 1`, `message 1`, `link 1`, `switchover 1`,
-    /// `change 1`, `node follower-1` or `setting reads`. Numbers start at 1.
-    pub about: String,
+    /// The element concerned.
+    pub about: About,
     /// The explanation, in one or two sentences.
     pub text: String,
-    #[serde(skip)]
-    pub(super) part: Option<Part>,
+}
+
+/// An element of a scenario. Indices start at 0.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum About {
+    /// A table of the file, above which the reason is written.
+    Part(Part),
+    Switchover(usize),
+    Change(usize),
+    /// The node with this name.
+    Node(String),
+    /// The setting with this name.
+    Setting(String),
+}
+
+impl fmt::Display for About {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (noun, index) = match self {
+            Self::Node(name) => return write!(f, "node {name}"),
+            Self::Setting(name) => return write!(f, "setting {name}"),
+            Self::Part(Part::Step(index)) => ("step", index),
+            Self::Part(Part::Fault(index)) => ("fault", index),
+            Self::Part(Part::Message(index)) => ("message", index),
+            Self::Part(Part::Link(index)) => ("link", index),
+            Self::Switchover(index) => ("switchover", index),
+            Self::Change(index) => ("change", index),
+        };
+        write!(f, "{noun} {}", index + 1)
+    }
+}
+
+impl Serialize for About {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
 }
 
 /// The most settings that are named as reasons.
@@ -149,9 +183,8 @@ impl Explainer<'_> {
         let (read, ways) = (self.read_in_words(culprit), ways.join(", or "));
         let text = format!("The {read} missed {missed}{because}. The violation disappears {ways}.");
         Some(Reason {
-            about: format!("step {}", step + 1),
+            about: About::Part(Part::Step(step)),
             text,
-            part: Some(Part::Step(step)),
         })
     }
 
@@ -270,9 +303,8 @@ impl Explainer<'_> {
                 MessageFate::Duplicate(_) => format!("If {what} did not arrive twice"),
             };
             self.holds(&without).then(|| Reason {
-                about: format!("message {}", index + 1),
+                about: About::Part(Part::Message(index)),
                 text: format!("{fate}, {} would hold.", self.goal.asked),
-                part: Some(Part::Message(index)),
             })
         };
         messages.filter_map(reason).collect()
@@ -312,9 +344,8 @@ impl Explainer<'_> {
                 text.push_str(&format!("; it would also hold {}", when.join(", or ")));
             }
             Some(Reason {
-                about: format!("fault {}", index + 1),
+                about: About::Part(Part::Fault(index)),
                 text: text + ".",
-                part: Some(Part::Fault(index)),
             })
         };
         starts.iter().enumerate().filter_map(reason).collect()
@@ -350,12 +381,11 @@ impl Explainer<'_> {
     fn of_planned_events(&self) -> Vec<Reason> {
         let scenario = self.scenario;
         let mut reasons = Vec::new();
-        let mut test = |about: String, what: String, without: Scenario| {
+        let mut test = |about: About, what: String, without: Scenario| {
             if self.holds(&without) {
                 reasons.push(Reason {
                     about,
                     text: format!("Without {what}, {} would hold.", self.goal.asked),
-                    part: None,
                 });
             }
         };
@@ -367,7 +397,7 @@ impl Explainer<'_> {
                 self.name(switchover.to),
                 switchover.at
             );
-            test(format!("switchover {}", index + 1), what, without);
+            test(About::Switchover(index), what, without);
         }
         for (index, change) in scenario.changes.iter().enumerate() {
             let what = match &change.action {
@@ -380,7 +410,7 @@ impl Explainer<'_> {
             let mut without = scenario.clone();
             without.changes.remove(index);
             test(
-                format!("change {}", index + 1),
+                About::Change(index),
                 format!("\"{what}\" at {}", change.at),
                 without,
             );
@@ -388,7 +418,7 @@ impl Explainer<'_> {
         for (index, setting) in TimedSetting::all(scenario).iter().enumerate() {
             if let Some(without) = timed::without(scenario, index) {
                 test(
-                    format!("setting {}", setting.list),
+                    About::Setting(setting.list.to_owned()),
                     setting.to_string(),
                     without,
                 );
@@ -407,7 +437,7 @@ impl Explainer<'_> {
                 names.join(", ")
             };
             self.holds(&without).then(|| Reason {
-                about: format!("link {}", index + 1),
+                about: About::Part(Part::Link(index)),
                 text: format!(
                     "If the link from {} to {} were like the others ({} instead of {}), {} would hold.",
                     names(&rule.from),
@@ -416,7 +446,6 @@ impl Explainer<'_> {
                     rule.spec.delay,
                     self.goal.asked
                 ),
-                part: Some(Part::Link(index)),
             })
         };
         rules.filter_map(reason).collect()
@@ -427,12 +456,11 @@ impl Explainer<'_> {
         let reason = |(id, what, without): (NodeId, &str, Scenario)| {
             let name = self.name(id);
             self.holds(&without).then(|| Reason {
-                about: format!("node {name}"),
+                about: About::Node(name.to_owned()),
                 text: format!(
                     "With the default {what} for {name}, {} would hold.",
                     self.goal.asked
                 ),
-                part: None,
             })
         };
         unusual.filter_map(reason).collect()
@@ -447,7 +475,7 @@ impl Explainer<'_> {
         all.retain(|design| !design.is_amount && !design.is_guess && !design.is_unused);
         let mut reasons: Vec<Reason> = Vec::new();
         for design in all {
-            let about = format!("setting {}", design.setting);
+            let about = About::Setting(design.setting.clone());
             if reasons.len() < DESIGNS_MAX
                 && reasons.iter().all(|known| known.about != about)
                 && (design.apply(&text, self.scenario)).is_some_and(|changed| self.holds(&changed))
@@ -455,7 +483,6 @@ impl Explainer<'_> {
                 reasons.push(Reason {
                     about,
                     text: format!("{}, {label} would hold.", design.condition()),
-                    part: None,
                 });
             }
         }
@@ -490,9 +517,8 @@ impl Explainer<'_> {
             };
             let at = super::times::moment_of(step);
             self.holds(&without).then(|| Reason {
-                about: format!("step {}", index + 1),
+                about: About::Part(Part::Step(index)),
                 text: format!("Without {what} at {at}, {} would hold.", self.goal.asked),
-                part: Some(Part::Step(index)),
             })
         };
         others.filter_map(reason).collect()

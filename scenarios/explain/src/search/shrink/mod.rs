@@ -81,7 +81,7 @@ use seedbed_sim::Seed;
 use seedbed_text::visible;
 use seedbed_view::view::IncidentKind;
 
-pub use explain::Reason;
+pub use explain::{About, Reason};
 pub use lab::{Hands, Lab, OneByOne, Open, Watch};
 pub use tell::ShrunkJson;
 

@@ -6,7 +6,7 @@ use seedbed_model::file::{Comments, write_with_seed};
 use seedbed_report::with_settings;
 use serde::Serialize;
 
-use super::{Reason, SeedShare, Shrunk, Size};
+use super::{Reason, SeedShare, Shrunk, Size, About};
 
 /// The notice added to a result if the search was stopped early.
 const NOT_LEAST: &str =
@@ -94,11 +94,13 @@ impl Shrunk {
         head.extend(self.early_stop().map(str::to_owned));
         head.push(self.share_of_seeds());
         head.extend(self.as_a_test());
-        let about_nodes = self.reasons.iter().filter(|it| it.part.is_none());
-        head.extend(about_nodes.map(|it| it.text.clone()));
-        let parts = self.reasons.iter();
-        let parts = parts.filter_map(|it| Some((it.part?, it.text.clone())));
-        let parts = parts.collect();
+        let mut parts = Vec::new();
+        for Reason { about, text } in &self.reasons {
+            match about {
+                About::Part(part) => parts.push((*part, text.clone())),
+                _ => head.push(text.clone()),
+            }
+        }
         write_with_seed(&self.scenario, &Comments { head, parts }, self.seed)
     }
 

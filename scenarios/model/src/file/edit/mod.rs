@@ -164,16 +164,28 @@ pub struct Assignment {
     pub action: Action,
 }
 
+/// The reason why a text is no [`Assignment`].
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Malformed {
+    #[error("expected {0}")]
+    Expected(&'static str),
+    #[error("{0}")]
+    Value(String),
+}
+
 impl Assignment {
     pub fn parse(typed: &str) -> Result<Self, EditError> {
-        let refuse = |reason: &str| refusal(typed, reason.to_owned());
+        Self::read(typed).map_err(|malformed| refusal(typed, malformed.to_string()))
+    }
+
+    pub(super) fn read(typed: &str) -> Result<Self, Malformed> {
         let (path, value) = typed
             .split_once('=')
             .filter(|(path, _)| !path.trim().is_empty())
-            .ok_or_else(|| refuse("expected SETTING=VALUE, such as routing=leader"))?;
+            .ok_or(Malformed::Expected("SETTING=VALUE, such as routing=leader"))?;
         let read = || {
-            let toml = settings::read_value(value).map_err(|reason| refuse(&reason))?;
-            toml.parse().map_err(|_| refuse("expected a TOML value"))
+            let toml = settings::read_value(value).map_err(Malformed::Value)?;
+            toml.parse().map_err(|_| Malformed::Expected("a TOML value"))
         };
         let (path, action) = match path.trim().strip_suffix('+') {
             Some(path) => (path, Action::Append(read()?)),
