@@ -36,9 +36,18 @@ fn sweep(text: &str) -> Summary {
     let (from, to) = size((11, 21), (1, 101));
     let (scenario, seeds) = (parse(text), Seeds { from, to });
     let open = |seed| session::open(NAME, scenario.clone(), Seed(seed), Keep::Digest);
-    let mut tally = Tally::new(Header::new(NAME, text, &scenario, seeds, Until::All));
+    let mut tally = Tally::new(&Header::new(NAME, &scenario, seeds, Until::All));
     for seed in seeds.from..seeds.to {
-        tally.add(&sweep::run(seed, &open, Repeat::Once).line);
+        tally.add(
+            &sweep::run(
+                seed,
+                &open,
+                Repeat::Once,
+                sweep::Settings::AsWritten,
+                &sweep::EffectTally::default(),
+            )
+            .line,
+        );
     }
     tally.summary()
 }

@@ -9,13 +9,13 @@ use seedbed_session::{self as session, Keep};
 fn header(seeds: &str, until: Until, shard: &str) -> Header {
     let scenario = catalog::load("ddia/5-3").expect("it is in the catalog");
     let seeds = seeds.parse().expect("seeds");
-    let mut header = Header::new("ddia/5-3", "text", &scenario, seeds, until);
+    let mut header = Header::new("ddia/5-3", &scenario, seeds, until);
     header.shard = shard.parse().expect("a shard");
     header
 }
 
 /// Returns a synthetic result for a seed. Its line depends only on the seed.
-fn ran(seed: u64, failing: bool) -> Ran {
+fn ran(seed: u64, failing: bool) -> SeedResult {
     let outcome = |bad| {
         if bad {
             Outcome::Violated
@@ -47,8 +47,9 @@ fn ran(seed: u64, failing: bool) -> Ran {
             ok: seed,
             ..Measures::default()
         },
+        ..Line::default()
     };
-    Ran {
+    SeedResult {
         line,
         difference: None,
     }
@@ -333,7 +334,7 @@ fn a_file_that_breaks_off_says_what_is_still_to_come() {
 }
 
 fn tally(failing: &[u64]) -> Tally {
-    let mut tally = Tally::new(header("1..101", Until::All, "1/1"));
+    let mut tally = Tally::new(&header("1..101", Until::All, "1/1"));
     (1..101).for_each(|seed| tally.add(&ran(seed, failing.contains(&seed)).line));
     tally
 }
@@ -373,7 +374,7 @@ fn a_tally_counts_finds_the_first_and_the_shortest_and_says_how_sure_it_is() {
 
 #[test]
 fn the_shortest_of_equals_is_the_lowest_seed() {
-    let mut tally = Tally::new(header("1..11", Until::All, "1/1"));
+    let mut tally = Tally::new(&header("1..11", Until::All, "1/1"));
     for seed in [7, 3, 5] {
         let mut line = ran(seed, true).line;
         line.events = 10;
@@ -420,7 +421,7 @@ fn a_command_to_paste_is_quoted_where_a_shell_would_take_it_apart() {
     assert_eq!(replay_command("$(x)", 7), "seedbed explore '$(x)' --seed 7");
 }
 
-fn real(seed: u64) -> Ran {
+fn real(seed: u64) -> SeedResult {
     let scenario = catalog::load("lag/generated-load").expect("it is in the catalog");
     let open = |seed| {
         session::open(
@@ -430,8 +431,20 @@ fn real(seed: u64) -> Ran {
             Keep::Digest,
         )
     };
-    let once = run(seed, &open, Repeat::Once);
-    let twice = run(seed, &open, Repeat::Compare);
+    let once = run(
+        seed,
+        &open,
+        Repeat::Once,
+        Settings::AsWritten,
+        &EffectTally::default(),
+    );
+    let twice = run(
+        seed,
+        &open,
+        Repeat::Compare,
+        Settings::AsWritten,
+        &EffectTally::default(),
+    );
     assert_eq!(once.line, twice.line, "checking changes nothing");
     assert!(twice.difference.is_none());
     once
@@ -468,7 +481,14 @@ fn a_real_line_says_what_the_report_says() {
 #[test]
 fn a_panic_of_seedbed_itself_is_a_finding_and_the_sweep_goes_on() {
     let open = |seed: u64| -> session::Session { panic!("no run for seed {seed}") };
-    let line = run(7, &open, Repeat::Once).line;
+    let line = run(
+        7,
+        &open,
+        Repeat::Once,
+        Settings::AsWritten,
+        &EffectTally::default(),
+    )
+    .line;
     assert!(
         line.failing && line.ended.contains("no run for seed 7"),
         "{line:?}"
@@ -490,7 +510,13 @@ fn a_seed_that_gives_two_runs_fails_and_says_where_they_part() {
             Keep::Digest,
         )
     };
-    let ran = run(7, &open, Repeat::Compare);
+    let ran = run(
+        7,
+        &open,
+        Repeat::Compare,
+        Settings::AsWritten,
+        &EffectTally::default(),
+    );
     assert!(ran.line.failing);
     assert_eq!(ran.line.unmet, ["the same seed gives the same run"]);
     assert!(
@@ -505,7 +531,7 @@ fn hash_of(text: &str) -> String {
     let scenario =
         seedbed_model::file::parse("s.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
     let seeds = "1..3".parse().expect("seeds");
-    Header::new("s.toml", text, &scenario, seeds, Until::All).scenario_hash
+    Header::new("s.toml", &scenario, seeds, Until::All).scenario_hash
 }
 
 #[test]

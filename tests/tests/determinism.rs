@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_explain::sweep::{self, EffectTally, FileLine, Repeat};
+use seedbed_explain::sweep::{self, EffectTally, Line, Repeat};
 use seedbed_model::catalog::CATALOG;
 use seedbed_session::{Injection, Keep, Session};
 use seedbed_sim::{Direction, Fault, FaultId, InFlight, Instant, LinkTarget, NodeId, Span};
@@ -37,14 +37,14 @@ fn the_same_seed_twice_is_the_same_run() {
 fn a_sweep_omits_nothing_that_its_line_shows() {
     each_run(|name, seed, straight, replay| {
         let open = |seed| open(name, seed, Keep::Digest);
-        let swept = sweep::run_for_file(
+        let swept = sweep::run(
             seed,
             &open,
             Repeat::Once,
             sweep::Settings::AsWritten,
             &EffectTally::default(),
         );
-        let whole = FileLine::new(&straight.outcome(), &straight.history());
+        let whole = Line::with_details(&straight.outcome(), &straight.history());
         assert_eq!(swept.line.to_json(), whole.to_json(), "{replay}");
     });
 }

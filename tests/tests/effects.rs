@@ -1,6 +1,6 @@
 //! Checks that faults, links and message rules get a warning exactly if they have no effect.
 
-use seedbed_explain::sweep::{EffectTally, Repeat, Settings, run_for_file};
+use seedbed_explain::sweep::{EffectTally, Repeat, Settings, run};
 use seedbed_tests::runs;
 
 /// A leader with two followers, which do not talk to each other.
@@ -118,7 +118,7 @@ fn a_nemesis_counts_its_effects_and_a_sweep_names_the_kinds_without_any() {
 
     let (text, effects) = (format!("{CLUSTER}{nemesis}"), EffectTally::default());
     for seed in 1..4 {
-        run_for_file(
+        run(
             seed,
             &|seed| runs::open_text(&text, seed),
             Repeat::Once,

@@ -203,17 +203,16 @@ fn a_panic_has_its_node_event_and_place_and_is_counted_by_its_message() {
         "{cause}"
     );
 
-    let mut tally = Tally::new(Header::new(
+    let mut tally = Tally::new(&Header::new(
         "t",
-        "",
         &scenario,
         Seeds { from: 1, to: 4 },
         Until::All,
     ));
     for seed in 1..4 {
         let open = |seed| open(scenario.clone(), Seed(seed), Keep::Digest);
-        tally.add_file_line(
-            &sweep::run_for_file(
+        tally.add(
+            &sweep::run(
                 seed,
                 &open,
                 Repeat::Once,

@@ -6,7 +6,7 @@ use std::ops::Range;
 use seedbed_explain::search::every_fault::{EveryFault, Searched};
 use seedbed_explain::search::hunt::{Hazard, Hunt};
 use seedbed_explain::search::shrink::OneByOne;
-use seedbed_explain::sweep::{FileHeader, Header, Seeds, Until};
+use seedbed_explain::sweep::{Header, Seeds, Until};
 use seedbed_model::file::{self, Scenario};
 use seedbed_model::promises::{self, Mode};
 use seedbed_sim::{Fault, InFlight, Seed};
@@ -46,7 +46,7 @@ fn hunt_modes(modes: impl IntoIterator<Item = &'static Mode>, clusters: u64, see
                     unmet == "durability holds" && !mode.promises.contains(&"durability")
                 };
                 if let Some(finding) = finding {
-                    let unmet = &result.line.line.unmet;
+                    let unmet = &result.line.unmet;
                     assert!(
                         !unmet.is_empty() && unmet.iter().all(is_allowed),
                         "{unmet:?}; run this file:\n{}",
@@ -334,8 +334,8 @@ fn a_hunt_lists_as_not_tried_the_faults_that_it_cannot_check_or_place() {
     let untried = |text: &str| {
         let hunt = aimed(text);
         let scenario = hunt.scenario(1);
-        let header = Header::new("", "", &scenario, Seeds { from: 1, to: 2 }, Until::First);
-        let header = hunt.header(FileHeader::new(header, &scenario, Vec::new()));
+        let header = Header::new("", &scenario, Seeds { from: 1, to: 2 }, Until::First);
+        let header = hunt.header(header.with_settings(&scenario, Vec::new()));
         header.hunt.unwrap().untried.join(", ")
     };
     let merging = "duration = '1s'

@@ -32,7 +32,14 @@ fn falls(scenario: &Scenario, seed: u64, planted: Planted, check: &str) -> bool 
 fn swept(scenario: &Scenario, planted: Planted, check: &str) -> Option<u64> {
     let open = |seed| open_with_bug("t", scenario.clone(), Seed(seed), Keep::Digest, &planted);
     (0..1_000).find(|seed| {
-        let line = sweep::run(*seed, &open, Repeat::Once).line;
+        let line = sweep::run(
+            *seed,
+            &open,
+            Repeat::Once,
+            sweep::Settings::AsWritten,
+            &sweep::EffectTally::default(),
+        )
+        .line;
         let mut verdicts = line.verdicts.iter();
         verdicts.any(|(name, outcome)| name == check && *outcome == Outcome::Violated)
     })

@@ -196,7 +196,7 @@ fn no_cure_names_a_setting_that_the_file_does_not_set() {
 fn any_seed_can_be_read_from_a_file_and_none_changes_the_hash_of_a_sweep() {
     let hash = |text: &str| {
         let seeds = "1..2".parse().expect("a range");
-        Header::new("t", text, &runs::parse(text), seeds, Until::All).scenario_hash
+        Header::new("t", &runs::parse(text), seeds, Until::All).scenario_hash
     };
     assert_eq!(seed_of(FAILOVERS), Seed(1));
     for (value, seed) in [("0", 0), ("7", 7), ("\"18446744073709551615\"", u64::MAX)] {

@@ -65,6 +65,9 @@ impl Status {
 }
 
 impl Grade {
+    /// The points for an answer that passes.
+    pub const FULL_SCORE: usize = 100;
+
     /// Creates a grade with no account of what happened.
     pub fn new(status: Status, reason: impl Into<String>) -> Self {
         Self {
@@ -73,7 +76,7 @@ impl Grade {
             story: String::new(),
             replay: None,
             steps: None,
-            score: if status == Status::Passed { 100 } else { 0 },
+            score: Self::FULL_SCORE * usize::from(status == Status::Passed),
         }
     }
 

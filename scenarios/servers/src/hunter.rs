@@ -7,7 +7,7 @@ use std::time::Instant;
 use seedbed_explain::search::hunt::Hunt;
 use seedbed_explain::search::shrink::{self, Lab, OneByOne, ShrinkError, Watch};
 use seedbed_explain::search::{Finding, Replay, why};
-use seedbed_explain::sweep::{FileHeader, Header, Seeds, Tally, Until};
+use seedbed_explain::sweep::{Header, Seeds, Tally, Until};
 use seedbed_model::file::{Protocols, Scenario};
 use seedbed_programs::{RecordCache, Records, native};
 use seedbed_report::{Conclusion, PROGRAM, WIDTH_DEFAULT, run_command, shell_word};
@@ -114,9 +114,9 @@ impl<'a> Hunter<'a> {
             from: range.start,
             to: range.end.max(range.start),
         };
-        let header = Header::new(&self.name, "", &self.scenario, seeds, Until::First);
-        let header = FileHeader::new(header, &self.scenario, Vec::new());
-        let mut tally = Tally::for_file(&self.hunt.header(header));
+        let header = Header::new(&self.name, &self.scenario, seeds, Until::First);
+        let header = header.with_settings(&self.scenario, Vec::new());
+        let mut tally = Tally::new(&self.hunt.header(header));
         let mut undecided_seed = None;
         for seed in range {
             let (result, finding) = self.hunt.run(seed);
@@ -126,7 +126,7 @@ impl<'a> Hunter<'a> {
             if result.line.hunt.as_ref().is_some_and(|run| run.undecided) {
                 undecided_seed.get_or_insert(seed);
             }
-            tally.add_file_line(&result.line);
+            tally.add(&result.line);
         }
         let summary = tally.to_text_for(PROGRAM);
         // This is the rule of `--strict`: a violation fails the test even if the file does not forbid it.

@@ -186,7 +186,10 @@ fn shrinking_drops_a_needless_change_and_keeps_a_necessary_one() {
     let text = necessary.to_toml();
     assert_eq!(necessary.scenario.changes.len(), 1, "{text}");
     assert!(
-        necessary.reasons.iter().any(|it| it.about.to_string() == "change 1"),
+        necessary
+            .reasons
+            .iter()
+            .any(|it| it.about.to_string() == "change 1"),
         "{text}"
     );
     let mut run = Variant::parse("small.toml", &text)

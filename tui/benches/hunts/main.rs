@@ -11,7 +11,7 @@ use std::process::ExitCode;
 
 use rayon::prelude::*;
 use seedbed_explain::search::hunt::Hunt;
-use seedbed_explain::sweep::{FileHeader, Header, Seeds, Tally, Until};
+use seedbed_explain::sweep::{Header, Seeds, Tally, Until};
 use seedbed_model::file::Scenario;
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
@@ -92,8 +92,8 @@ fn hunt_cured(design: &Design) -> Result<(), String> {
     let scenario = design.scenario(design.cure);
     let hunt = Hunt::new(&scenario);
     let (from, to) = (1, 1 + CURED_SEEDS);
-    let header = Header::new(design.name, "", &scenario, Seeds { from, to }, Until::First);
-    let mut tally = Tally::for_file(&hunt.header(FileHeader::new(header, &scenario, Vec::new())));
+    let header = Header::new(design.name, &scenario, Seeds { from, to }, Until::First);
+    let mut tally = Tally::new(&hunt.header(header.with_settings(&scenario, Vec::new())));
     let run = |seed| hunt.run(seed).0.line;
     let lines: Vec<_> = (from..to).into_par_iter().map(run).collect();
     for line in &lines {
@@ -104,7 +104,7 @@ fn hunt_cured(design: &Design) -> Result<(), String> {
                 line.unmet.join(", ")
             ));
         }
-        tally.add_file_line(line);
+        tally.add(line);
     }
     let undecided = tally.why_undecided();
     undecided.map_or(Ok(()), |why| Err(format!("undecided: {why}")))

@@ -123,7 +123,7 @@ pub(super) fn run_all<T: Ordered + Send>(
     run: impl Fn(u64) -> T + Sync,
     mut take: impl FnMut(T) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
-    let mut order = Order::of(seeds, until);
+    let mut order = Order::new(seeds, until);
     if jobs == 1 {
         // A single worker would only add two context switches to each seed.
         while !order.is_complete() {
@@ -225,11 +225,11 @@ impl SeedQueue {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seedbed_explain::sweep::Ran;
-    use seedbed_explain::sweep::{Line, Measures};
+    use seedbed_explain::sweep::Line;
+    use seedbed_explain::sweep::SeedResult;
     use std::sync::atomic::AtomicU64;
 
-    fn ran(seed: u64, failing: bool) -> Ran {
+    fn ran(seed: u64, failing: bool) -> SeedResult {
         // Every seventh seed is slow, so that others overtake it.
         if seed % 7 == 1 {
             (0..20_000_u64).fold(seed, |a, b| std::hint::black_box(a ^ b));
@@ -237,15 +237,9 @@ mod tests {
         let line = Line {
             seed,
             failing,
-            unmet: Vec::new(),
-            verdicts: Vec::new(),
-            ended: String::new(),
-            events: 0,
-            digest: String::new(),
-            virtual_ns: 0,
-            measures: Measures::default(),
+            ..Line::default()
         };
-        Ran {
+        SeedResult {
             line,
             difference: None,
         }
@@ -255,7 +249,7 @@ mod tests {
         let mut lines = Vec::new();
         let seeds = seeds.parse().expect("seeds");
         let run = |seed| ran(seed, failing.contains(&seed));
-        let take = |ran: Ran| {
+        let take = |ran: SeedResult| {
             lines.push(ran.line.seed);
             Ok(())
         };
@@ -323,7 +317,7 @@ mod tests {
             begun.fetch_add(1, Ordering::SeqCst);
             ran(seed, false)
         };
-        let take = |ran: Ran| match ran.line.seed {
+        let take = |ran: SeedResult| match ran.line.seed {
             10 => anyhow::bail!("the disk is full"),
             _ => Ok(()),
         };

@@ -353,7 +353,7 @@ fn every_cause_can_be_proved_and_few_lines_prove_it() {
             let passes = |line: &usize| {
                 version
                     .grade(answer(&format!("{start}line = {line}\n{rest}")))
-                    .1
+                    .score
                     == 100
             };
             let proofs = (1..=lines).filter(passes).count();

@@ -17,7 +17,7 @@ use seedbed_sim::{CrashPolicy, Fault, Instant, Seed, Span, Stream};
 
 use super::claims::{Claims, Finding, PROGRESS, skips_steps};
 use super::variants;
-use crate::sweep::{FileHeader, FileLine, HuntCoverage, HuntScope, SeedResult, Until};
+use crate::sweep::{Header, HuntCoverage, HuntScope, Line, SeedResult, Until};
 
 /// A scenario that is prepared for hunting.
 #[derive(Clone, Debug)]
@@ -86,7 +86,7 @@ impl Hunt {
     }
 
     /// Turns the header of a sweep of the same scenario into that of this hunt.
-    pub fn header(&self, mut header: FileHeader) -> FileHeader {
+    pub fn header(&self, mut header: Header) -> Header {
         let descriptor = self.claims.scenario.descriptor();
         let strings = |words: &[&str]| words.iter().map(|it| (*it).to_owned()).collect();
         let target = self.checkable_target();
@@ -98,9 +98,9 @@ impl Hunt {
         // Older files do not list these, so the summary adds them.
         untried.retain(|it| !Hazard::OPTIONAL.contains(it));
         let names = |hazards: Vec<Hazard>| hazards.iter().map(|it| it.name().to_owned()).collect();
-        header.header.until = Until::First;
+        header.until = Until::First;
         let expectations = self.claims.scenario.expectations.iter();
-        header.header.expectations = expectations.map(ToString::to_string).collect();
+        header.expectations = expectations.map(ToString::to_string).collect();
         header.hunt = Some(HuntScope {
             tried: names(tried),
             untried: names(untried),
@@ -138,7 +138,7 @@ impl Hunt {
             .claims
             .finding(&report, hunted.scenario)
             .filter(|_| !hunted.is_cut_short);
-        let mut line = FileLine::new(&report, &history);
+        let mut line = Line::with_details(&report, &history);
         let is_undecided = |verdict| self.claims.is_undecided(verdict);
         // Faults can keep one run from testing anything. The tally sees whether all runs were like that.
         let doubt = (report.verdicts.iter()).find(|it| it.is_undecided() && is_undecided(it));
@@ -147,8 +147,8 @@ impl Hunt {
             (Conclusion::Undecided, format!("{reason} ({})", doubt.check))
         });
         line.accepted = false;
-        line.line.failing = finding.is_some();
-        line.line.unmet = (self.claims.broken(&report).filter(|_| finding.is_some()))
+        line.failing = finding.is_some();
+        line.unmet = (self.claims.broken(&report).filter(|_| finding.is_some()))
             .map(|check| check.expecting(ExpectedVerdict::Holds).to_string())
             .collect();
         line.hunt = Some(HuntCoverage {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::tally::NotChecked;
-use super::{FileLine, Line, Measures, Outcome, Totals};
+use super::{Line, Outcome, Totals};
 
 /// The seeds of one line are all in the same block of this size, however the sweep was divided.
 const BLOCK: u64 = 1_000;
@@ -13,7 +13,7 @@ const BLOCK: u64 = 1_000;
 /// The sums over consecutive seeds that passed. Their line has the first seed and the last digest.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Counts {
+pub struct Counts {
     pub(super) runs: u64,
     /// The number of runs in which each check held, in the order of the runs' verdicts.
     pub(super) held: Vec<(String, u64)>,
@@ -23,15 +23,15 @@ pub(super) struct Counts {
 
 /// Turns the lines of a sweep into those of a file with counts.
 #[derive(Debug, Default)]
-pub struct Counter(Option<FileLine>);
+pub struct Counter(Option<Line>);
 
 impl Counter {
     /// Takes the next line, and returns the lines that are now complete.
-    pub fn add(&mut self, line: &FileLine) -> Vec<FileLine> {
+    pub fn add(&mut self, line: &Line) -> Vec<Line> {
         let Some(next) = counted(line) else {
             return self.finish().into_iter().chain([line.clone()]).collect();
         };
-        let strategy = |line: &FileLine| line.hunt.as_ref().map(|it| it.strategy.clone());
+        let strategy = |line: &Line| line.hunt.as_ref().map(|it| it.strategy.clone());
         match &mut self.0 {
             Some(open)
                 if open.seed / BLOCK == next.seed / BLOCK && strategy(open) == strategy(&next) =>
@@ -44,13 +44,13 @@ impl Counter {
     }
 
     /// Returns the line of the seeds that were counted last. Call this at the end, and before a gap.
-    pub fn finish(&mut self) -> Option<FileLine> {
+    pub fn finish(&mut self) -> Option<Line> {
         self.0.take()
     }
 }
 
 /// Returns a line as counts, unless it has something to report.
-fn counted(line: &FileLine) -> Option<FileLine> {
+fn counted(line: &Line) -> Option<Line> {
     if line.counts.is_some() {
         return Some(line.clone());
     }
@@ -81,34 +81,28 @@ fn counted(line: &FileLine) -> Option<FileLine> {
             },
         )
     };
-    let mut counted = FileLine::from(Line {
+    Some(Line {
         seed: line.seed,
-        failing: false,
-        unmet: Vec::new(),
-        verdicts: Vec::new(),
         ended: "counted".to_owned(),
-        events: 0,
         digest: line.digest.clone(),
-        virtual_ns: 0,
-        measures: Measures::default(),
-    });
-    counted.hunt.clone_from(&line.hunt);
-    counted.counts = Some(Counts {
-        runs: 1,
-        held: line.verdicts.iter().map(held).collect(),
-        not_checked: line.not_checked.iter().map(not_checked).collect(),
-        totals: Totals::of(line),
-    });
-    Some(counted)
+        hunt: line.hunt.clone(),
+        counts: Some(Counts {
+            runs: 1,
+            held: line.verdicts.iter().map(held).collect(),
+            not_checked: line.not_checked.iter().map(not_checked).collect(),
+            totals: Totals::of(line),
+        }),
+        ..Line::default()
+    })
 }
 
-fn absorb(open: &mut FileLine, next: FileLine) {
+fn absorb(open: &mut Line, next: Line) {
     assert_eq!(
         open.last_seed() + 1,
         next.seed,
         "only consecutive seeds are counted together"
     );
-    open.line.digest = next.line.digest;
+    open.digest = next.digest;
     if let Some((all, more)) = open.hunt.as_mut().zip(next.hunt) {
         all.faults = all.faults.saturating_add(more.faults);
         all.kinds.extend(more.kinds);

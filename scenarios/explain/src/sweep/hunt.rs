@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::expected::Expected;
 use super::tally::Remarks;
-use super::{FileHeader, FileLine, Summary, short, text};
+use super::{Header, Line, Summary, short, text};
 use crate::search::PROGRESS;
 
 /// The end of the warning about runs that skipped steps of a script.
@@ -66,7 +66,7 @@ impl HuntCoverage {
     }
 }
 
-impl FileHeader {
+impl Header {
     /// Returns the command that resumes the hunt in the file `path`, which has this header.
     pub fn resume_command(&self, program: &str, path: &str) -> Option<String> {
         let with = with_options(&self.hunt.as_ref()?.tried);
@@ -135,7 +135,7 @@ impl HuntTally {
         }
     }
 
-    pub(super) fn add(&mut self, line: &FileLine) {
+    pub(super) fn add(&mut self, line: &Line) {
         if let Some(coverage) = &line.hunt {
             if line.failing && self.failing_version.is_none() {
                 self.failing_version = coverage.version();

@@ -1,160 +1,20 @@
-//! The format of the lines in a sweep file. Changing or removing a key requires a new [`SCHEMA`]
-//! version. A new key is optional, so that older files can still be read.
+//! The lines that follow the header of a sweep file.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use seedbed_checkers::checkers::ExpectedVerdict;
-use seedbed_checkers::measures::{Availability, Loss, Staleness};
-use seedbed_model::file::model::ChangeAction;
-use seedbed_model::file::{self, Scenario};
-use seedbed_report::{FailoverReport, Report, Status};
+use seedbed_checkers::history::History;
+use seedbed_checkers::measures::{Access, Availability, Loss, Staleness, availability_of};
+use seedbed_report::text::nanos;
+use seedbed_report::{Conclusion, FailoverReport, Report, Status};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use xxhash_rust::xxh3::xxh3_128;
 
-use super::{FileHeader, FileLine, Seeds, Shard, Until};
-
-/// The version of the file format.
-pub const SCHEMA: u32 = 1;
-
-/// The marker that distinguishes a sweep file from other JSON Lines files.
-const KIND: &str = "sweep";
-
-/// The first line of a sweep file, which identifies the sweep and the shard.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Header {
-    /// The kind of file, which is always `sweep`.
-    pub kind: String,
-    /// The version of the file format, which is 1.
-    pub schema: u32,
-    /// The version of the program. Another version may run and check a seed differently.
-    pub program: String,
-    /// The scenario's catalog name or file name.
-    pub scenario: String,
-    /// The 128-bit XXH3 hash of the scenario's semantic content, as 32 hexadecimal digits.
-    /// Comments, layout, line endings and descriptions do not affect it. Older files store the hash
-    /// of the text instead (see [`hashes_text`](Self::hashes_text)).
-    pub scenario_hash: String,
-    /// The scenario's expectations, in their original order.
-    pub expectations: Vec<String>,
-    /// The seeds of the whole sweep.
-    pub seeds: Seeds,
-    /// The sweep's stopping condition.
-    pub until: Until,
-    /// The shard of the sweep that this file contains.
-    pub shard: Shard,
-}
-
-impl Header {
-    /// Creates the header for a complete sweep of `scenario` by this version of the program. The
-    /// scenario's text is ignored.
-    pub fn new(name: &str, _text: &str, scenario: &Scenario, seeds: Seeds, until: Until) -> Self {
-        Self {
-            kind: KIND.to_owned(),
-            schema: SCHEMA,
-            program: env!("CARGO_PKG_VERSION").to_owned(),
-            scenario: name.to_owned(),
-            scenario_hash: hash(&meaning(scenario)),
-            expectations: scenario.expected(),
-            seeds,
-            until,
-            shard: Shard::WHOLE,
-        }
-    }
-
-    /// Returns whether this header comes from an older file that stores the hash of exactly this
-    /// text, ignoring line endings.
-    pub fn hashes_text(&self, text: &str) -> bool {
-        let unix = text.replace("\r\n", "\n");
-        let windows = unix.replace('\n', "\r\n");
-        [text, &unix, &windows]
-            .into_iter()
-            .any(|text| hash(text) == self.scenario_hash)
-    }
-
-    /// Returns the seeds that belong in this file.
-    pub fn own_seeds(&self) -> Seeds {
-        self.seeds.of_shard(self.shard)
-    }
-
-    /// Returns the header as a single line of JSON, without a trailing newline.
-    pub fn to_json(&self) -> String {
-        serde_json::to_string(self).expect("a header holds only numbers and strings")
-    }
-
-    /// Parses the first line of a sweep file.
-    ///
-    /// # Errors
-    /// Returns an error if the line is not a sweep header that this version can read. The error
-    /// describes what was found instead.
-    pub fn from_json(text: &str) -> Result<Self, String> {
-        #[derive(Deserialize)]
-        struct Any {
-            kind: String,
-            schema: u32,
-        }
-        let no_sweep = "this is not the header of a sweep file";
-        let any: Any = serde_json::from_str(text).map_err(|_| no_sweep.to_owned())?;
-        if any.kind != KIND {
-            return Err(no_sweep.to_owned());
-        }
-        if any.schema != SCHEMA {
-            return Err(format!(
-                "the file has schema {}, but this program reads schema {SCHEMA}",
-                any.schema
-            ));
-        }
-        let FileHeader { header, .. } = serde_json::from_str(text)
-            .map_err(|error| format!("the header is invalid: {error}"))?;
-        if header.seeds.from >= header.seeds.to {
-            return Err(format!(
-                "the header is invalid: there is no seed in {}",
-                header.seeds
-            ));
-        }
-        if !header.shard.is_sound() {
-            return Err(format!(
-                "the header is invalid: there is no shard {}",
-                header.shard
-            ));
-        }
-        Ok(header)
-    }
-}
-
-fn hash(text: &str) -> String {
-    format!("{:032x}", xxh3_128(text.as_bytes()))
-}
-
-/// Returns everything that affects a scenario's runs and verdicts, as formatted by the scenario
-/// writer.
-fn meaning(scenario: &Scenario) -> String {
-    let mut text = file::write(&Scenario {
-        title: String::new(),
-        chapter: String::new(),
-        teaches: String::new(),
-        try_next: String::new(),
-        suggestions: Vec::new(),
-        ..scenario.clone()
-    });
-    // The assignments of a change refer to the layout of the original file, so their result is
-    // included too.
-    for change in &scenario.changes {
-        if let ChangeAction::Set {
-            configuration: Some(configuration),
-            ..
-        } = &change.action
-        {
-            text.push_str(&meaning(configuration));
-        }
-    }
-    text
-}
+use super::{Counts, HuntCoverage, Seeds};
 
 /// The line of a sweep file that holds the result of one seed.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Line {
     /// The seed of the run.
@@ -176,6 +36,53 @@ pub struct Line {
     pub virtual_ns: u64,
     /// The measurements taken in the run.
     pub measures: Measures,
+    /// The outages of reads alone, if the run had both reads and writes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub read_availability: Option<Availability>,
+    /// The outages of writes alone, if the run had both reads and writes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub write_availability: Option<Availability>,
+    /// The reason why each guarantee without a verdict was not checked.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub not_checked: BTreeMap<String, String>,
+    /// What the run covered, if it is part of a hunt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hunt: Option<HuntCoverage>,
+    /// The run's outcome and its reason, if the run is undecided or misses a bound.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub concern: Option<(Conclusion, String)>,
+    /// Whether the run passes despite its concern, because its file expects what happened.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub accepted: bool,
+    /// The sums of several passing seeds, if the line stands for them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counts: Option<Counts>,
+}
+
+/// The line of a sweep file that stands for seeds which were not run, because time ran out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Gap {
+    /// The seeds.
+    pub not_run: Seeds,
+}
+
+impl Gap {
+    /// Creates the line for these seeds.
+    pub fn new(not_run: Seeds) -> Self {
+        Self { not_run }
+    }
+
+    /// Returns the line as JSON, without a trailing newline.
+    pub fn to_json(self) -> String {
+        serde_json::to_string(&self).expect("a gap holds only numbers")
+    }
+
+    /// Parses a line, if it is a gap.
+    pub fn from_json(text: &str) -> Option<Self> {
+        serde_json::from_str(text).ok()
+    }
 }
 
 /// A checker's verdict on a run.
@@ -278,7 +185,41 @@ impl Line {
             digest: report.digest.clone(),
             virtual_ns: nanos(report.virtual_ms),
             measures: Measures::new(report),
+            ..Self::default()
         }
+    }
+
+    /// Like [`new`](Self::new), with the optional members that a sweep file stores.
+    pub fn with_details(report: &Report, history: &History) -> Self {
+        let was_tried = |access: Access| history.operations().any(|it| access.includes(it));
+        let has_both = was_tried(Access::Reads) && was_tried(Access::Writes);
+        let availability = |access| has_both.then(|| availability_of(history, access));
+        let verdicts = report.verdicts.iter();
+        let outcome = (report.check_counts().violated == 0).then(|| report.conclusion());
+        let concern = match report.status() {
+            Status::Undecided => report.open_doubt().map(|why| (Conclusion::Undecided, why)),
+            _ => (outcome.filter(|outcome| *outcome != Conclusion::Ok))
+                .map(|outcome| (outcome, report.headline())),
+        };
+        Self {
+            accepted: concern.is_some() && report.expectations_hold(),
+            concern,
+            read_availability: availability(Access::Reads),
+            write_availability: availability(Access::Writes),
+            not_checked: verdicts
+                .filter_map(|it| (it.reason()).map(|why| (it.check.to_string(), why.to_owned())))
+                .collect(),
+            ..Self::new(report)
+        }
+    }
+
+    /// Returns the seed whose digest the line has. Only a line of counts has more than one seed.
+    pub fn last_seed(&self) -> u64 {
+        let others = self
+            .counts
+            .as_ref()
+            .map_or(0, |it| it.runs.saturating_sub(1));
+        self.seed.saturating_add(others)
     }
 
     /// Returns the line as JSON, without a trailing newline.
@@ -291,7 +232,8 @@ impl Line {
     /// # Errors
     /// Returns an error if the text is not a valid sweep line.
     pub fn from_json(text: &str) -> Result<Self, String> {
-        FileLine::from_json(text).map(|it| it.line)
+        serde_json::from_str(text)
+            .map_err(|error| format!("this is not a line of a sweep: {error}"))
     }
 }
 
@@ -342,12 +284,6 @@ impl FailoverMeasure {
             loss_window_ns_max: longest(|it| it.loss_window_ms),
         })
     }
-}
-
-/// Converts milliseconds to nanoseconds. For up to a few weeks of virtual time, an `f64` is precise
-/// enough to recover the exact value.
-fn nanos(ms: f64) -> u64 {
-    (ms * 1e6).round() as u64
 }
 
 fn as_map<S: Serializer>(list: &[(String, Outcome)], out: S) -> Result<S::Ok, S::Error> {

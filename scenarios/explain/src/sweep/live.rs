@@ -22,7 +22,7 @@ pub struct LiveSweep {
 
 impl LiveSweep {
     /// Creates a live sweep with no results yet.
-    pub fn new(header: Header) -> Self {
+    pub fn new(header: &Header) -> Self {
         Self {
             tally: Tally::new(header),
             failing: 0,
@@ -32,7 +32,7 @@ impl LiveSweep {
 
     /// Adds the result of a finished seed.
     pub fn add(&mut self, line: &Line) {
-        self.tally.add(line);
+        self.tally.add_run(line);
         let violated: Vec<String> = line
             .verdicts
             .iter()

@@ -45,6 +45,7 @@
 mod counts;
 mod effects;
 mod expected;
+mod header;
 mod hunt;
 mod line;
 mod live;
@@ -55,25 +56,22 @@ mod run;
 mod seeds;
 mod short;
 mod statistics;
-mod stored;
 mod tally;
 mod text;
 
-pub use counts::Counter;
+pub use counts::{Counter, Counts};
 pub use effects::EffectTally;
+pub use header::{Header, SCHEMA};
 pub(crate) use hunt::INCOMPLETE;
 #[doc(hidden)]
 pub use hunt::option_name;
 pub use hunt::{HuntCoverage, HuntScope};
-pub use line::{
-    FailoverMeasure, Header, LagMeasure, LatencyMeasure, Line, Measures, Outcome, SCHEMA,
-};
+pub use line::{FailoverMeasure, Gap, LagMeasure, LatencyMeasure, Line, Measures, Outcome};
 pub use live::LiveSweep;
 pub use order::{Order, Ordered};
 pub use reader::Reader;
-pub use run::{Opener, Ran, Repeat, SeedResult, Settings, run, run_for_file};
+pub use run::{Opener, Repeat, SeedResult, Settings, run};
 pub use seedbed_report::replay_command;
 pub use seeds::{Seeds, Shard, Until};
 pub use statistics::{Rate, rate};
-pub use stored::{FileHeader, FileLine, Gap};
 pub use tally::{ExpectationRow, Shortest, SpreadRow, Summary, Tally, Totals, VerdictRow};

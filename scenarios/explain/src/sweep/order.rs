@@ -2,18 +2,12 @@
 
 use seedbed_ordered::SortedMap;
 
-use super::{Line, Ran, SeedResult, Seeds, Until};
+use super::{Line, SeedResult, Seeds, Until};
 
 /// A result that an [`Order`] can hold.
 pub trait Ordered {
     /// Returns the result's line.
     fn line(&self) -> &Line;
-}
-
-impl Ordered for Ran {
-    fn line(&self) -> &Line {
-        &self.line
-    }
 }
 
 impl Ordered for SeedResult {
@@ -24,23 +18,16 @@ impl Ordered for SeedResult {
 
 /// A buffer that puts the workers' results into seed order, and determines when the sweep can stop.
 #[derive(Debug)]
-pub struct Order<T = Ran> {
+pub struct Order<T> {
     next: u64,
     end: u64,
     until: Until,
     waiting: SortedMap<u64, T>,
 }
 
-impl Order {
+impl<T: Ordered> Order<T> {
     /// Creates an empty buffer for the given seeds.
     pub fn new(seeds: Seeds, until: Until) -> Self {
-        Self::of(seeds, until)
-    }
-}
-
-impl<T: Ordered> Order<T> {
-    /// Like [`new`](Order::new), but for any kind of result.
-    pub fn of(seeds: Seeds, until: Until) -> Self {
         Self {
             next: seeds.from,
             end: seeds.to,

@@ -1,6 +1,6 @@
 //! Reads a sweep file line by line.
 
-use super::{FileLine, Gap, Header, Line, Until};
+use super::{Gap, Header, Line, Until};
 
 /// A streaming validator for a sweep file. It checks that each line is valid, that the seeds are in
 /// order without gaps, and that no line follows the point at which the sweep stopped.
@@ -36,15 +36,6 @@ impl Reader {
         self.found_first || self.next_seed == self.header.own_seeds().to
     }
 
-    /// Parses and validates the next line.
-    ///
-    /// # Errors
-    /// Returns an error if the text is not a valid sweep line, or is not the line expected at this
-    /// position.
-    pub fn take(&mut self, text: &str) -> Result<Line, String> {
-        self.take_file_line(text).map(|it| it.line)
-    }
-
     /// Passes over the seeds of a gap.
     ///
     /// # Errors
@@ -61,12 +52,13 @@ impl Reader {
         Ok(())
     }
 
-    /// Like [`take`](Self::take), but keeps the line's optional members.
+    /// Parses and validates the next line.
     ///
     /// # Errors
-    /// Returns the same errors as [`take`](Self::take).
-    pub fn take_file_line(&mut self, text: &str) -> Result<FileLine, String> {
-        let line = FileLine::from_json(text)?;
+    /// Returns an error if the text is not a valid sweep line, or is not the line expected at this
+    /// position.
+    pub fn take(&mut self, text: &str) -> Result<Line, String> {
+        let line = Line::from_json(text)?;
         if self.is_complete() {
             let why = if self.found_first {
                 "the sweep ends at the first failing seed, which was the previous one".to_owned()

@@ -9,7 +9,7 @@ use seedbed_report::Report;
 use seedbed_session::Session;
 use seedbed_session::determinism::{self, Difference};
 
-use super::{EffectTally, FileLine, Line, Measures, Outcome};
+use super::{EffectTally, Line, Outcome};
 
 /// The implicit expectation that applies to every run.
 pub(super) const ENDS: &str = "the run comes to its end";
@@ -64,42 +64,16 @@ impl Settings {
 
 /// The result of running one seed.
 #[derive(Clone, Debug)]
-pub struct Ran {
+pub struct SeedResult {
     /// The seed's line in the sweep file.
     pub line: Line,
     /// The difference between the seed's two runs, if they were compared and did not match.
     pub difference: Option<Box<Difference>>,
 }
 
-/// The result of running one seed, with everything that a sweep file stores.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct SeedResult {
-    /// The seed's line in the sweep file.
-    pub line: FileLine,
-    /// The difference between the seed's two runs, if they were compared and did not match.
-    pub difference: Option<Box<Difference>>,
-}
-
 /// Runs one seed. A panic, whether in a simulated program or in Seedbed itself, is reported as a
-/// failure of that seed.
-pub fn run(seed: u64, open: &impl Opener, repeat: Repeat) -> Ran {
-    let SeedResult { line, difference } = run_for_file(
-        seed,
-        open,
-        repeat,
-        Settings::AsWritten,
-        &EffectTally::default(),
-    );
-    Ran {
-        line: line.line,
-        difference,
-    }
-}
-
-/// Like [`run`], but returns the line's optional members too. The parts of the scenario that
-/// had an effect are added to `effects`.
-pub fn run_for_file(
+/// failure of that seed. The parts of the scenario that had an effect are added to `effects`.
+pub fn run(
     seed: u64,
     open: &impl Opener,
     repeat: Repeat,
@@ -113,7 +87,7 @@ pub fn run_for_file(
         let words = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
         let words = words.or_else(|| panic.downcast_ref::<String>().cloned());
         SeedResult {
-            line: broken_off(seed, &words.unwrap_or_else(|| "no words".to_owned())).into(),
+            line: broken_off(seed, &words.unwrap_or_else(|| "no words".to_owned())),
             difference: None,
         }
     })
@@ -142,10 +116,10 @@ fn run_unguarded(
     };
     effects.add(seed, &session);
     settings.apply_to(&mut report);
-    let mut line = FileLine::new(&report, &session.history());
+    let mut line = Line::with_details(&report, &session.history());
     if difference.is_some() {
-        line.line.failing = true;
-        line.line.unmet.push(SAME.to_owned());
+        line.failing = true;
+        line.unmet.push(SAME.to_owned());
     }
     SeedResult { line, difference }
 }
@@ -161,9 +135,7 @@ fn broken_off(seed: u64, words: &str) -> Line {
             .map(|check| (check.name.to_owned(), Outcome::NotJudged))
             .collect(),
         ended: format!("Seedbed has a bug; it panicked: {words}"),
-        events: 0,
         digest: format!("{:016x}", 0),
-        virtual_ns: 0,
-        measures: Measures::default(),
+        ..Line::default()
     }
 }

@@ -7,10 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::hunt::HuntTally;
 use super::statistics::Spread;
-use super::{
-    FileHeader, FileLine, Gap, Header, Line, Measures, Outcome, Rate, Seeds, Until, rate, short,
-    text,
-};
+use super::{Gap, Header, Line, Measures, Outcome, Rate, Seeds, Until, rate, short, text};
 
 /// The version of the summary's JSON format.
 const SCHEMA: u32 = 1;
@@ -184,13 +181,13 @@ impl Quantity {
 impl Tally {
     /// Creates an empty tally. `header` describes the whole sweep, or a single shard if only that
     /// shard is counted.
-    pub fn new(header: Header) -> Self {
+    pub fn new(header: &Header) -> Self {
         let expected = header.expectations.iter();
         Self {
             unmet: expected
                 .map(|e| (e.clone(), OutcomeCounts::default()))
                 .collect(),
-            header,
+            header: header.clone(),
             runs: 0,
             failing: 0,
             first_failing: None,
@@ -198,18 +195,14 @@ impl Tally {
             verdicts: Vec::new(),
             totals: Totals::default(),
             spreads: BTreeMap::new(),
-            remarks: Remarks::default(),
+            remarks: Remarks {
+                settings: header.settings.clone(),
+                caveats: header.caveats.clone(),
+                hunt: header.hunt.clone().map(HuntTally::new),
+                has_counts: header.counts,
+                ..Remarks::default()
+            },
         }
-    }
-
-    /// Like [`new`](Self::new), but keeps the header's optional members.
-    pub fn for_file(header: &FileHeader) -> Self {
-        let mut tally = Self::new(header.header.clone());
-        tally.remarks.settings.clone_from(&header.settings);
-        tally.remarks.caveats.clone_from(&header.caveats);
-        tally.remarks.hunt = header.hunt.clone().map(HuntTally::new);
-        tally.remarks.has_counts = header.counts;
-        tally
     }
 
     /// Counts the seeds that were not run.
@@ -217,8 +210,8 @@ impl Tally {
         *self.remarks.not_run.get_or_insert(0) += gap.not_run.count();
     }
 
-    /// Like [`add`](Self::add), but counts the line's optional members too.
-    pub fn add_file_line(&mut self, line: &FileLine) {
+    /// Adds a line to the tally.
+    pub fn add(&mut self, line: &Line) {
         if let Some(hunt) = &mut self.remarks.hunt {
             hunt.add(line);
         }
@@ -233,7 +226,7 @@ impl Tally {
             }
             return;
         }
-        self.add(line);
+        self.add_run(line);
         if let Some((outcome, reason)) = line.concern.clone() {
             let seed = line.seed;
             if !line.accepted {
@@ -368,8 +361,8 @@ impl Tally {
         .expect("a summary holds only numbers, strings and lists")
     }
 
-    /// Adds a line to the tally.
-    pub fn add(&mut self, line: &Line) {
+    /// Counts the members that the line of every run has.
+    pub(super) fn add_run(&mut self, line: &Line) {
         let here = Shortest {
             events: line.events,
             seed: line.seed,

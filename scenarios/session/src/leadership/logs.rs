@@ -68,7 +68,7 @@ pub(super) fn commit_point(core: &Core, logs: &[ReplicaLog]) -> Option<MarkView>
     (at > 0).then(|| MarkView {
         at,
         words: format!("committed up to entry {at}"),
-is_commit: true,
+        is_commit: true,
     })
 }
 
@@ -153,7 +153,7 @@ fn section_of(logs: &[ReplicaLog], parts_after: Option<u64>) -> SectionView {
     let mark = parts_after.map(|entry| MarkView {
         at: entry + 1,
         words: format!("from entry {} on they differ", entry + 1),
-is_commit: false,
+        is_commit: false,
     });
     let cuts = logs.iter().filter_map(|log| log.status.cut_off.first());
     let cut = cuts.map(|stretch| stretch.first).min();

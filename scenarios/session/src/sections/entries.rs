@@ -166,11 +166,7 @@ fn table(plan: &Plan, core: &Core, chart: &SectionView) -> Option<TableView> {
             ));
         }
     }
-    if let Some(commit) = chart
-        .marks
-        .iter()
-        .find(|it| it.is_commit)
-    {
+    if let Some(commit) = chart.marks.iter().find(|it| it.is_commit) {
         let cells = (first..=last)
             .map(|it| TableCell::new(if it <= commit.at { "✓" } else { "" }, Tone::Good));
         rows.push(line("committed", cells.collect(), TableCell::default()));

@@ -235,9 +235,8 @@ impl Host {
             from: 1,
             to: seeds + 1,
         };
-        let live = LiveSweep::new(Header::new(
+        let live = LiveSweep::new(&Header::new(
             variant.name(),
-            variant.text(),
             variant.scenario(),
             range,
             Until::All,
@@ -259,6 +258,8 @@ impl Host {
                             seed,
                             &|seed| opener.open(&variant, seed, Keep::Digest),
                             Repeat::Once,
+                            sweep::Settings::AsWritten,
+                            &sweep::EffectTally::default(),
                         )
                         .line;
                         events += line.events + 1;

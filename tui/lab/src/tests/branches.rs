@@ -325,6 +325,8 @@ fn a_sweep_counts_as_the_command_does_and_opens_its_shortest_failing_seed() {
                 seed,
                 &|seed| variant.open(Seed(seed), Keep::Digest),
                 Repeat::Once,
+                sweep::Settings::AsWritten,
+                &sweep::EffectTally::default(),
             )
             .line
         })

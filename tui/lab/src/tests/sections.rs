@@ -51,7 +51,7 @@ fn tides() -> SectionView {
         marks: vec![MarkView {
             at: 5,
             words: "spring tide".to_owned(),
-is_commit: false,
+            is_commit: false,
         }],
         focus: Some(5),
         bars: BarsView {

@@ -326,7 +326,7 @@ fn totals(learners: &[Learner<'_>]) -> String {
             csv_field(&learner.learner),
             learner.passed,
             learner.total,
-            FULL_SCORE * exercises.len()
+            Grade::FULL_SCORE * exercises.len()
         );
     }
     text

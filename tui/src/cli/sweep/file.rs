@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 use seedbed_explain::search::hunt::Hunt;
-use seedbed_explain::sweep::{Counter, FileHeader, FileLine, Gap, Reader, Tally, merge};
+use seedbed_explain::sweep::{Counter, Gap, Header, Line, Reader, Tally, merge};
 
 /// The maximum length of a line. A sweep's lines are a few hundred bytes long, so a file with
 /// longer lines is not a sweep file.
@@ -21,7 +21,7 @@ const LINE_BYTES_MAX: u64 = 1 << 20;
 
 /// A line after the header.
 pub(super) enum Entry {
-    Seeds(Box<FileLine>),
+    Seeds(Box<Line>),
     Gap(Gap),
 }
 
@@ -29,13 +29,13 @@ impl Entry {
     fn read(reader: &mut Reader, text: &str) -> Result<Self, String> {
         match Gap::from_json(text) {
             Some(gap) => reader.take_gap(gap).map(|()| Self::Gap(gap)),
-            None => reader.take_file_line(text).map(|it| Self::Seeds(it.into())),
+            None => reader.take(text).map(|it| Self::Seeds(it.into())),
         }
     }
 
     pub(super) fn add_to(&self, tally: &mut Tally) {
         match self {
-            Self::Seeds(line) => tally.add_file_line(line),
+            Self::Seeds(line) => tally.add(line),
             Self::Gap(gap) => tally.add_gap(*gap),
         }
     }
@@ -45,7 +45,7 @@ impl Entry {
         match (self, counter) {
             (Self::Seeds(line), None) => vec![line.to_json()],
             (Self::Seeds(line), Some(counter)) => {
-                counter.add(line).iter().map(FileLine::to_json).collect()
+                counter.add(line).iter().map(Line::to_json).collect()
             }
             (Self::Gap(gap), counter) => last_counts(counter)
                 .into_iter()
@@ -65,7 +65,7 @@ pub(super) fn continuing(hunt: Hunt, path: &Path) -> Hunt {
     let first_line = || {
         let mut lines = Lines::open(Some(path).filter(|path| path.is_file())?).ok()?;
         lines.header().ok()?;
-        FileLine::from_json(&lines.next().ok()??.text).ok()?.hunt
+        Line::from_json(&lines.next().ok()??.text).ok()?.hunt
     };
     match first_line() {
         Some(line) => hunt.continuing(&line),
@@ -83,7 +83,7 @@ pub(super) struct LineFile {
 ///
 /// # Errors
 /// Returns an error if the file exists and `replace` is false, or if it cannot be written.
-pub(super) fn create(path: &Path, header: &FileHeader, replace: bool) -> anyhow::Result<LineFile> {
+pub(super) fn create(path: &Path, header: &Header, replace: bool) -> anyhow::Result<LineFile> {
     if path.exists() && !path.is_file() {
         bail!("{} is not a regular file", path.display());
     }
@@ -112,9 +112,9 @@ pub(super) struct Resumed {
     pub(super) file: LineFile,
     /// A reader that was initialised with the file's header and has consumed all complete lines.
     pub(super) reader: Reader,
-    pub(super) header: FileHeader,
+    pub(super) header: Header,
     /// The last complete line and its line number.
-    pub(super) last: Option<(u64, FileLine)>,
+    pub(super) last: Option<(u64, Line)>,
     /// The length in bytes of the header and the complete lines.
     whole_bytes: u64,
 }
@@ -126,11 +126,7 @@ pub(super) struct Resumed {
 /// # Errors
 /// Returns an error, without changing the file, if it belongs to another sweep, has an invalid
 /// line, or is being written by another program.
-pub(super) fn resume(
-    path: &Path,
-    header: &FileHeader,
-    tally: &mut Tally,
-) -> anyhow::Result<Resumed> {
+pub(super) fn resume(path: &Path, header: &Header, tally: &mut Tally) -> anyhow::Result<Resumed> {
     if !path.exists() {
         return create(path, header, false)?.read(header, tally);
     }
@@ -157,7 +153,7 @@ impl Resumed {
 
 /// Checks that the header `found` describes the sweep `wanted`, and returns the reason if it does
 /// not.
-fn same_sweep(found: &FileHeader, wanted: &FileHeader) -> Result<(), String> {
+fn same_sweep(found: &Header, wanted: &Header) -> Result<(), String> {
     if let Some(reason) = found.other_settings(wanted) {
         return Err(reason);
     }
@@ -223,11 +219,7 @@ impl LineFile {
 
     /// Reads the file as part of the sweep that `header` describes, and adds every complete line
     /// to `tally`. A gap at the end does not count, because its seeds come next.
-    pub(super) fn read(
-        mut self,
-        header: &FileHeader,
-        tally: &mut Tally,
-    ) -> anyhow::Result<Resumed> {
+    pub(super) fn read(mut self, header: &Header, tally: &mut Tally) -> anyhow::Result<Resumed> {
         let mut lines = self.lines()?;
         let first = lines.next()?;
         let Some(first) = first.as_ref().filter(|first| first.is_whole) else {
@@ -240,14 +232,14 @@ impl LineFile {
             return Ok(Resumed {
                 whole_bytes: self.file.stream_position()?,
                 file: self,
-                reader: Reader::new(header.header.clone()),
+                reader: Reader::new(header.clone()),
                 header: header.clone(),
                 last: None,
             });
         };
         let found = lines.told(&first.text)?;
         same_sweep(&found, header).map_err(|why| anyhow::anyhow!("{}: {why}", lines.place()))?;
-        let mut reader = Reader::new(found.header.clone());
+        let mut reader = Reader::new(found.clone());
         let (mut whole_bytes, mut last) = (lines.bytes, None);
         // A line without a newline counts as torn, even if the rest of it is complete.
         while let Some(raw) = lines.next()?.filter(|raw| raw.is_whole) {
@@ -258,7 +250,7 @@ impl LineFile {
                 Ok(entry) => entry,
                 // A torn line may have gained a newline if the file system filled in the rest of
                 // the file.
-                Err(_) if lines.is_at_end()? && FileLine::from_json(&raw.text).is_err() => break,
+                Err(_) if lines.is_at_end()? && Line::from_json(&raw.text).is_err() => break,
                 Err(why) => bail!("{}: {why}", lines.place()),
             };
             entry.add_to(tally);
@@ -286,7 +278,7 @@ impl LineFile {
     }
 
     /// Empties the file and writes the header.
-    fn begin(&mut self, header: &FileHeader) -> anyhow::Result<()> {
+    fn begin(&mut self, header: &Header) -> anyhow::Result<()> {
         let told = || format!("can't write {}", self.path.display());
         self.file.set_len(0).with_context(told)?;
         self.file.rewind().with_context(told)?;
@@ -419,13 +411,12 @@ impl Lines {
     }
 
     /// Parses `text` as the file's header line.
-    fn told(&self, text: &str) -> anyhow::Result<FileHeader> {
-        FileHeader::from_json(text)
-            .map_err(|why| anyhow::anyhow!("{}:1: {why}", self.path.display()))
+    fn told(&self, text: &str) -> anyhow::Result<Header> {
+        Header::from_json(text).map_err(|why| anyhow::anyhow!("{}:1: {why}", self.path.display()))
     }
 
     /// Reads the first line as a header.
-    pub(super) fn header(&mut self) -> anyhow::Result<FileHeader> {
+    pub(super) fn header(&mut self) -> anyhow::Result<Header> {
         let first = self.next()?.map_or(String::new(), |line| line.text);
         self.told(&first)
     }

@@ -6,9 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail, ensure};
 use clap::Args;
-use seedbed_explain::sweep::{
-    Counter, FileHeader, Header, Reader, Repeat, Settings, Tally, Until, merge,
-};
+use seedbed_explain::sweep::{Counter, Header, Reader, Repeat, Settings, Tally, Until, merge};
 use seedbed_model::file::Scenario;
 
 use super::file::{self, Entry, Lines};
@@ -51,7 +49,7 @@ pub(in crate::cli) struct MergeOptions {
 /// An input file whose header has been read.
 struct Shard {
     name: String,
-    header: FileHeader,
+    header: Header,
     lines: Lines,
 }
 
@@ -133,9 +131,11 @@ fn merge_files(
         }
         Err(refused) => return Err(refused.into()),
     };
-    let mut whole = parts[0].header.clone();
-    (whole.header, whole.under_test) = (plan.whole, under_test);
-    let mut tally = Tally::for_file(&whole);
+    let whole = Header {
+        under_test,
+        ..plan.whole
+    };
+    let mut tally = Tally::new(&whole);
     let Some(out) = out else {
         copy(&whole, &plan.order, &mut parts, &mut tally, &mut |_| Ok(()))?;
         return Ok(tally);
@@ -191,7 +191,7 @@ fn same_program(parts: &[Shard]) -> anyhow::Result<Option<String>> {
 fn plan(parts: &[Shard]) -> Result<merge::Plan, merge::Refused> {
     let headers: Vec<_> = parts
         .iter()
-        .map(|it| (it.name.clone(), it.header.header.clone()))
+        .map(|it| (it.name.clone(), it.header.clone()))
         .collect();
     merge::plan(&headers)
 }
@@ -216,7 +216,7 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
             first.scenario
         )
     })?;
-    let current = Header::new(&first.scenario, &text, &scenario, first.seeds, first.until);
+    let current = Header::new(&first.scenario, &scenario, first.seeds, first.until);
     let settings = Settings::of(&first.scenario, &scenario, &first.settings);
     let runner = |part: &Shard| -> anyhow::Result<_> {
         let options = part.header.hunt.as_ref().map(|scope| HuntArgs {
@@ -239,9 +239,9 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
             continue;
         }
         let mut header = current.clone();
-        header.header.seeds = found.seeds;
-        header.header.until = found.until;
-        header.header.shard = found.shard;
+        header.seeds = found.seeds;
+        header.until = found.until;
+        header.shard = found.shard;
         header.counts = found.counts;
         header.under_test.clone_from(&found.under_test);
         let (runner, seeds) = (runner(part)?, found.own_seeds());
@@ -278,7 +278,7 @@ fn find_scenario(env: &Environment, parts: &[Shard]) -> Option<(String, Scenario
 }
 
 fn copy(
-    whole: &FileHeader,
+    whole: &Header,
     order: &[usize],
     parts: &mut [Shard],
     tally: &mut Tally,
@@ -288,7 +288,7 @@ fn copy(
     let (mut is_enough, mut counter) = (false, whole.counts.then(Counter::default));
     for index in order {
         let part = &mut parts[*index];
-        let mut reader = Reader::new(part.header.header.clone());
+        let mut reader = Reader::new(part.header.clone());
         while let Some((text, entry)) = part.lines.next_checked(&mut reader)? {
             // Later shards could not know that an earlier shard would find the first failure. Their
             // lines are still validated, but are omitted from the output.

@@ -16,8 +16,7 @@ use std::time::Instant;
 
 use anyhow::{Context, bail};
 use seedbed_explain::sweep::{
-    Counter, EffectTally, FileHeader, Gap, Header, Repeat, SeedResult, Seeds, Settings, Shard,
-    Tally,
+    Counter, EffectTally, Gap, Header, Repeat, SeedResult, Seeds, Settings, Shard, Tally,
 };
 use seedbed_lab::text::explore_command_for;
 use seedbed_model::file::Scenario;
@@ -43,7 +42,7 @@ pub(super) fn sweep(env: &Environment, request: &Options) -> anyhow::Result<Exit
     if let Some(faults) = request.search.every_fault {
         return search::every_fault(env, request, &text, &scenario, faults);
     }
-    let mut header = Header::new(&name, &text, &scenario, request.seeds(), request.until());
+    let mut header = Header::new(&name, &scenario, request.seeds(), request.until());
     header.shard = request.shard.unwrap_or(Shard::WHOLE);
 
     let jobs = request.jobs.count();
@@ -64,7 +63,7 @@ pub(super) fn sweep(env: &Environment, request: &Options) -> anyhow::Result<Exit
     if request.out.is_some() {
         header.under_test = under_test(env, &scenario)?;
     }
-    let mut tally = Tally::for_file(&header);
+    let mut tally = Tally::new(&header);
     let begun = begin(request, &header, &text, &mut tally, &runner)?;
     let mut difference: Option<(u64, Box<Difference>)> = None;
     let mut out = begun.file;
@@ -208,7 +207,7 @@ struct Begun {
 
 fn begin(
     request: &Options,
-    header: &FileHeader,
+    header: &Header,
     scenario_text: &str,
     tally: &mut Tally,
     runner: &Runner<'_>,
@@ -261,7 +260,7 @@ fn begin(
             format!("{}:1: this sweep used a different version of {} or of the program (--force starts over)", path.display(), header.scenario)
         })?;
         resumed.file.replace(contents)?;
-        *tally = Tally::for_file(header);
+        *tally = Tally::new(header);
         resumed = resumed.file.read(header, tally)?;
     }
     Ok(Begun {

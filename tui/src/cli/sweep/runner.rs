@@ -11,9 +11,7 @@ use std::io::{BufWriter, Seek, Write};
 
 use anyhow::{Context, bail};
 use seedbed_explain::search::hunt::Hunt;
-use seedbed_explain::sweep::{
-    self, EffectTally, FileHeader, Header, Reader, Repeat, SeedResult, Seeds,
-};
+use seedbed_explain::sweep::{self, EffectTally, Header, Reader, Repeat, SeedResult, Seeds};
 use seedbed_model::file::Scenario;
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
@@ -33,15 +31,15 @@ pub(super) struct Runner<'a> {
 }
 
 impl Runner<'_> {
-    pub(super) fn header(&self, header: Header, settings: Vec<String>) -> FileHeader {
-        let header = FileHeader::new(header, self.scenario, settings);
+    pub(super) fn header(&self, header: Header, settings: Vec<String>) -> Header {
+        let header = header.with_settings(self.scenario, settings);
         match &self.hunt {
             Some(hunt) => hunt.header(header),
             None => header,
         }
     }
 
-    pub(super) fn run(&self, header: &FileHeader, seed: u64) -> SeedResult {
+    pub(super) fn run(&self, header: &Header, seed: u64) -> SeedResult {
         if let Some(hunt) = &self.hunt {
             return hunt.run(seed).0;
         }
@@ -53,7 +51,7 @@ impl Runner<'_> {
                 Keep::Digest,
             )
         };
-        sweep::run_for_file(seed, &open, self.repeat, self.settings, &self.effects)
+        sweep::run(seed, &open, self.repeat, self.settings, &self.effects)
     }
 
     /// Reruns `seeds`, whose lines come next in `recorded`. Returns a temporary file with `header`
@@ -64,14 +62,14 @@ impl Runner<'_> {
     /// recorded digest.
     pub(super) fn rerun(
         &self,
-        header: &FileHeader,
+        header: &Header,
         seeds: Seeds,
         recorded: &mut Lines,
     ) -> anyhow::Result<File> {
         const CANT_WRITE: &str = "can't write a temporary file";
         let mut out = BufWriter::new(tempfile::tempfile().context(CANT_WRITE)?);
         writeln!(out, "{}", header.to_json()).context(CANT_WRITE)?;
-        let mut reader = Reader::new(header.header.clone());
+        let mut reader = Reader::new(header.clone());
         let bar = progress::bar(seeds.count(), 0);
         let take = |ran: SeedResult| {
             // A recorded sweep can end earlier than this rerun only if it stopped at a seed that

@@ -8,7 +8,7 @@ use std::fs::File;
 use std::io::{BufWriter, Seek, Write};
 
 use anyhow::{Context, ensure};
-use seedbed_explain::sweep::{Counter, FileHeader, Gap, Reader, SeedResult, Seeds, Tally, Until};
+use seedbed_explain::sweep::{Counter, Gap, Header, Reader, SeedResult, Seeds, Tally, Until};
 
 use super::file::{self, Entry, Lines, Resumed};
 use super::runner::Runner;
@@ -27,7 +27,7 @@ struct Recorded {
 }
 
 /// Returns whether another version wrote `found` for the scenario of `current`, which has this text.
-pub(super) fn is_due(found: &FileHeader, current: &FileHeader, scenario_text: &str) -> bool {
+pub(super) fn is_due(found: &Header, current: &Header, scenario_text: &str) -> bool {
     found.program != current.program
         && (found.scenario_hash == current.scenario_hash || found.hashes_text(scenario_text))
 }
@@ -36,7 +36,7 @@ pub(super) fn is_due(found: &FileHeader, current: &FileHeader, scenario_text: &s
 pub(super) fn resumed(
     mut resumed: Resumed,
     runner: &Runner<'_>,
-    header: &FileHeader,
+    header: &Header,
     tally: &mut Tally,
 ) -> anyhow::Result<Resumed> {
     let mut lines = resumed.file.lines()?;
@@ -49,7 +49,7 @@ pub(super) fn resumed(
         resumed.reader.next_seed(),
     )?;
     resumed.file.replace(contents)?;
-    *tally = Tally::for_file(header);
+    *tally = Tally::new(header);
     resumed.file.read(header, tally)
 }
 
@@ -60,12 +60,12 @@ pub(super) fn resumed(
 /// Returns an error if a line is missing or invalid, or if a failure would be lost.
 pub(super) fn rerun(
     runner: &Runner<'_>,
-    header: &FileHeader,
-    found: &FileHeader,
+    header: &Header,
+    found: &Header,
     lines: &mut Lines,
     end: u64,
 ) -> anyhow::Result<File> {
-    let (mut reader, mut recorded) = (Reader::new(found.header.clone()), Recorded::default());
+    let (mut reader, mut recorded) = (Reader::new(found.clone()), Recorded::default());
     while reader.next_seed() < end
         && let Some((_, entry)) = lines.next_checked(&mut reader)?
     {
@@ -138,7 +138,7 @@ impl Recorded {
             _ => self.runs.push(Seeds { from, to }),
         }
         if line.failing {
-            self.failures.insert(from, line.line.digest);
+            self.failures.insert(from, line.digest);
         }
     }
 }

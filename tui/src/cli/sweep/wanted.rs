@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use anyhow::{bail, ensure};
-use seedbed_explain::sweep::{EffectTally, FileHeader, Header, Reader, Repeat, Settings};
+use seedbed_explain::sweep::{EffectTally, Header, Reader, Repeat, Settings};
 
 use super::file::{Entry, Lines};
 use super::runner::Runner;
@@ -43,14 +43,8 @@ impl Wanted {
     pub(super) fn check(&self, paths: &[PathBuf]) -> anyhow::Result<()> {
         let Self { env, request } = self;
         let source = env.find(&request.scenario.name)?;
-        let (text, scenario) = env.read_changed(&source, &request.settings.set)?;
-        let header = Header::new(
-            &source.name(),
-            &text,
-            &scenario,
-            request.seeds(),
-            request.until(),
-        );
+        let (_, scenario) = env.read_changed(&source, &request.settings.set)?;
+        let header = Header::new(&source.name(), &scenario, request.seeds(), request.until());
         let program = under_test(env, &scenario)?;
         for path in paths {
             let runner = Runner {
@@ -69,7 +63,7 @@ impl Wanted {
             if let Some(reason) = difference(&found, &wanted) {
                 bail!("{name}:1: {reason}");
             }
-            let (mut reader, mut last) = (Reader::new(found.header.clone()), None);
+            let (mut reader, mut last) = (Reader::new(found.clone()), None);
             while let Some((_, entry)) = lines.next_checked(&mut reader)? {
                 if let Entry::Seeds(line) = entry {
                     last = Some(line);
@@ -88,7 +82,7 @@ impl Wanted {
     }
 }
 
-fn difference(found: &FileHeader, wanted: &FileHeader) -> Option<String> {
+fn difference(found: &Header, wanted: &Header) -> Option<String> {
     found.other_settings(wanted).or_else(|| {
         let what = if found.scenario_hash != wanted.scenario_hash {
             format!("{} as it is now", wanted.scenario)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::ensure;
 use seedbed_explain::search::Finding;
-use seedbed_explain::sweep::{FileHeader, Header, Line, Ordered, SeedResult, Tally, Until};
+use seedbed_explain::sweep::{Header, Line, Ordered, SeedResult, Tally, Until};
 use seedbed_model::file::Scenario;
 use seedbed_programs::{Record, Tier};
 
@@ -47,8 +47,8 @@ pub(super) fn hunt(
             .seed_range()
             .ok_or_else(|| anyhow::anyhow!("there is no seed to hunt"))?,
     );
-    let header = Header::new(&scenario.title, "", scenario, seeds, Until::First);
-    let mut tally = Tally::for_file(&hunt.header(FileHeader::new(header, scenario, Vec::new())));
+    let header = Header::new(&scenario.title, scenario, seeds, Until::First);
+    let mut tally = Tally::new(&hunt.header(header.with_settings(scenario, Vec::new())));
     let run = |seed| {
         let record = env.records().expect("it was supplied").for_seed(seed);
         let (result, finding) = program::beside_nodes(env.records(), || hunt.run(seed));
@@ -61,7 +61,7 @@ pub(super) fn hunt(
     let (bar, mut failure) = (progress::bar(seeds.count(), 0), None);
     let hunted = workers::run_all((seeds, Until::First), arguments.jobs.count(), run, |it| {
         ensure!(it.has_started, "{}", it.result.line.ended);
-        tally.add_file_line(&it.result.line);
+        tally.add(&it.result.line);
         failure = it.failure;
         bar.inc(1);
         Ok(())

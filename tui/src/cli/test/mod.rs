@@ -19,7 +19,7 @@ use anyhow::ensure;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_explain::search::why;
-use seedbed_explain::sweep::{Header, Line, Ran, Seeds, Tally, Until};
+use seedbed_explain::sweep::{Header, Line, SeedResult, Seeds, Tally, Until};
 use seedbed_model::file::{self, Scenario};
 use seedbed_programs::{Event, Problem, Record, Records, Tier};
 use seedbed_report::{Report, run_command, shell_word};
@@ -117,13 +117,7 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
     print_logs(&run.record, &arguments);
 
     let summary = swept.zip(seeds).map(|((lines, _), seeds)| {
-        let mut tally = Tally::new(Header::new(
-            &report.scenario,
-            &text,
-            &scenario,
-            seeds,
-            Until::All,
-        ));
+        let mut tally = Tally::new(&Header::new(&report.scenario, &scenario, seeds, Until::All));
         lines.iter().for_each(|line| tally.add(line));
         tally
     });
@@ -202,13 +196,13 @@ fn sweep(
         let line = Line::new(&session.outcome());
         let mut worst = worst.lock().unwrap_or_else(PoisonError::into_inner);
         *worst = worst.take().into_iter().chain([run]).min_by_key(rank);
-        Ran {
+        SeedResult {
             line,
             difference: None,
         }
     };
     let (bar, mut lines) = (progress::bar(seeds.count(), 0), Vec::new());
-    let take = |ran: Ran| {
+    let take = |ran: SeedResult| {
         lines.push(ran.line);
         bar.inc(1);
         Ok(())

@@ -38,7 +38,9 @@ pub struct Reason {
 pub enum About {
     /// A table of the file, above which the reason is written.
     Part(Part),
+    /// The switchover with this index.
     Switchover(usize),
+    /// The timed change with this index.
     Change(usize),
     /// The node with this name.
     Node(String),

@@ -6,7 +6,7 @@ use seedbed_model::file::{Comments, write_with_seed};
 use seedbed_report::with_settings;
 use serde::Serialize;
 
-use super::{Reason, SeedShare, Shrunk, Size, About};
+use super::{About, Reason, SeedShare, Shrunk, Size};
 
 /// The notice added to a result if the search was stopped early.
 const NOT_LEAST: &str =

@@ -140,7 +140,7 @@ impl RequestCounts {
         let mark = (!key.is_empty()).then(|| MarkView {
             at: axis.middle(&settings(state).position(key.as_bytes())),
             words: words::plain(key.as_bytes(), words::VALUE_CHARS_MAX),
-is_commit: false,
+            is_commit: false,
         });
         SectionView {
             title: "Partitions".to_owned(),

@@ -185,7 +185,8 @@ impl Assignment {
             .ok_or(Malformed::Expected("SETTING=VALUE, such as routing=leader"))?;
         let read = || {
             let toml = settings::read_value(value).map_err(Malformed::Value)?;
-            toml.parse().map_err(|_| Malformed::Expected("a TOML value"))
+            toml.parse()
+                .map_err(|_| Malformed::Expected("a TOML value"))
         };
         let (path, action) = match path.trim().strip_suffix('+') {
             Some(path) => (path, Action::Append(read()?)),
