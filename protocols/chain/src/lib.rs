@@ -111,7 +111,8 @@
 //! - At most [`UNACKNOWLEDGED_MAX`] entries are in flight along the chain. The head rejects further
 //!   writes.
 //! - Only one replica at a time joins from outside. Others retry later.
-//! - A client has one write outstanding, and queues up to [`WAITING_WRITES_MAX`] more. Further
+//! - A client has one write outstanding, and queues up to
+//!   [`WAITING_WRITES_MAX`](seedbed_base::replication::calls::WAITING_WRITES_MAX) more. Further
 //!   writes fail as overloaded.
 //!
 //! # Differences from real systems
@@ -151,6 +152,5 @@ pub use node::Node;
 use node::{Cx, Handled};
 pub use note::Note;
 pub use replica::{Replica, UNACKNOWLEDGED_MAX};
-pub use seedbed_base::replication::calls::WAITING_WRITES_MAX;
 pub use settings::SETTINGS;
 pub use settings::Settings;

@@ -11,7 +11,6 @@ pub(super) const CLIENT_STRIDE: u32 = 1 << 12;
 
 /// A cluster of a key-value family, as a scenario of its own would configure it.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Cluster {
     /// The settings that describe it, as names and values in TOML.
     pub fields: Vec<(String, String)>,
@@ -92,7 +91,6 @@ pub enum PartKind {
 
 /// Kafka's rules for committing and for choosing a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct InSync {
     /// Whether a writer is answered once the leader alone has its write.
     pub confirms_early: bool,
@@ -117,7 +115,6 @@ impl Default for InSync {
 
 /// A bug that can be planted in groups to test the checkers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Planted {
     /// No bug.
     #[default]

@@ -55,7 +55,7 @@ pub use self::lower::{LowerConfig, LowerNote};
 pub use self::node::Layered;
 use seedbed_base::inspect::{Inspect, StoredValue};
 use seedbed_base::kv;
-pub use seedbed_base::replication::vocabulary::LoggedWrite;
+use seedbed_base::replication::vocabulary::LoggedWrite;
 
 /// The most entries whose changes one message carries.
 pub const CHANGES_MAX: u64 = 256;

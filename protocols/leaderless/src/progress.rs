@@ -25,7 +25,6 @@ pub struct RequestProgress<'a> {
 
 /// A node that a request was sent to, and its response so far.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct ReplicaProgress<'a> {
     /// The node that was contacted.
     pub node: NodeId,
@@ -43,7 +42,6 @@ pub struct ReplicaProgress<'a> {
 
 /// The replicas of a key, and how many of them a request waits for by default.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct QuorumSizes {
     /// The n replicas of the key.
     pub replicas: Vec<NodeId>,
@@ -59,7 +57,6 @@ pub struct QuorumSizes {
 /// The conditions under which a read and every acknowledged write have at least one replica in
 /// common.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Overlap {
     /// Reads always overlap writes.
     Always,

@@ -18,7 +18,6 @@ const HASH_BYTES: usize = 6;
 
 /// The assignment of keys to partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Placement {
     /// Ranges of keys, which can split and merge.
     KeyRange,
@@ -32,7 +31,6 @@ pub enum Placement {
 
 /// The path of a request from a client to an owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Routing {
     /// The client contacts a random node, which forwards the request.
     AnyNode,
@@ -44,7 +42,6 @@ pub enum Routing {
 
 /// The kind of secondary index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Index {
     /// There is no index, so a search reads every row.
     None,
@@ -56,7 +53,6 @@ pub enum Index {
 
 /// The master's rule for choosing moves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Rebalance {
     /// Nothing moves.
     Off,
@@ -70,7 +66,6 @@ pub enum Rebalance {
 
 /// The reaction of a source whose hand-over gets no reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum HandOver {
     /// The source repeats the hand-over until it gets a reply.
     Repeat,
@@ -80,7 +75,6 @@ pub enum HandOver {
 
 /// A deliberate bug, which tests use to show that the checkers catch it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Planted {
     /// No bug.
     #[default]
@@ -101,7 +95,6 @@ pub enum Planted {
 
 /// The configuration of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Config {
     /// A data node, with its storage engine.
     DataNode((Arc<Settings>, Box<EngineSetup>)),

@@ -14,7 +14,6 @@ const END: Bytes = Bytes::from_static(&[0xFF]);
 
 /// A half-open range of positions.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub struct Range {
     /// The inclusive lower bound.
     pub from: Bytes,
@@ -24,7 +23,6 @@ pub struct Range {
 
 /// A range with its owner.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Partition {
     /// The positions that the partition holds.
     pub range: Range,

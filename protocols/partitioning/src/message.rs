@@ -14,7 +14,6 @@ const PARTITION_BYTES: u32 = 32;
 
 /// A message between nodes.
 #[derive(Clone, Debug, Hash)]
-#[non_exhaustive]
 pub enum Message {
     /// A request for the owners of a range.
     Request(Request),

@@ -44,7 +44,6 @@ pub struct Move {
 
 /// A step of a move.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Step {
     /// The source sends all rows.
     Copy,

@@ -11,7 +11,6 @@ use seedbed_base::replication::vocabulary::{self, amount};
 notes!(
     /// An event in the trace. It is displayed as a sentence whose implied subject is the node.
     #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-    #[non_exhaustive]
     pub enum Note {
         /// An owner executed a request.
         #[kind = "served"]

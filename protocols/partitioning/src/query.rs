@@ -4,7 +4,6 @@ use bytes::Bytes;
 
 /// A read of several keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Query {
     /// `get KEY…` returns the values of those keys that exist.
     Get(Vec<Bytes>),

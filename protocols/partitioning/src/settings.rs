@@ -45,7 +45,6 @@ settings! {
     /// The settings that all nodes share. [`SETTINGS`](super::SETTINGS) describes those that a scenario
     /// file can set.
     #[derive(Clone, Debug, PartialEq, Eq)]
-    #[non_exhaustive]
     pub struct Settings {
         /// The number of data nodes, whose IDs start at 0. The master has the next ID.
         node_count: u32 = 1;

@@ -20,7 +20,6 @@ use seedbed_base::replication::node_role::NodeRole;
 
 /// A user's request, which is written `ENDPOINT [KEY] [JSON]`.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Statement {
     /// The handler.
     pub endpoint: Endpoint,

@@ -10,7 +10,6 @@ use super::{Body, Encoded, Endpoint, Note, Operation, Target};
 
 /// Something that a node did for a request and a key.
 #[derive(Clone, Debug, Hash)]
-#[non_exhaustive]
 pub struct Fact {
     /// The client's request, which is 0 for a node's own work.
     pub request: RequestId,
@@ -22,7 +21,6 @@ pub struct Fact {
 
 /// The content of a [`Fact`].
 #[derive(Clone, Debug, Hash)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "each variant describes its fields")]
 pub enum Activity {
     /// A node started, with the keys and bytes of these `records` in order. It `is_empty` if it
@@ -83,7 +81,6 @@ pub enum Activity {
 
 /// The receiver of a message for which nobody waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum Receiver {
     /// The consumer with this index.
     Consumer(usize),

@@ -11,7 +11,6 @@ use seedbed_base::replication::vocabulary::{ENVELOPE_BYTES, kinds};
 
 /// The part of a request that handlers pass on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Body {
     /// The client's request that caused this one.
     pub request: RequestId,
@@ -25,7 +24,6 @@ pub struct Body {
 
 /// The work that a [`Request`] asks for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Operation {
     /// A service runs the handler with this index.
     Handle(usize),
@@ -90,7 +88,6 @@ impl Operation {
 
 /// One attempt at a call.
 #[derive(Clone, Debug, Hash)]
-#[non_exhaustive]
 pub struct Request {
     /// The work.
     pub operation: Operation,
@@ -104,7 +101,6 @@ pub struct Request {
 
 /// The reason why a call has no result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Failure {
     /// No response arrived in time.
     Timeout,
@@ -148,7 +144,6 @@ pub struct Report {
 
 /// A message between nodes.
 #[derive(Clone, Debug, Hash)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "each variant describes its fields")]
 pub enum Message {
     /// A caller asks for work, or a balancer passes that on.
@@ -328,7 +323,6 @@ impl fmt::Display for Failure {
 
 /// A timer of any node.
 #[derive(Clone, Copy, Debug, Hash)]
-#[non_exhaustive]
 pub enum Timer {
     /// The attempt with this number times out.
     Timeout(u64),

@@ -27,7 +27,6 @@ nodes! {
 
 /// The current state of a node. Fields that do not apply to its role are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Gauges {
     /// An instance's phase.
     pub phase: Option<Phase>,

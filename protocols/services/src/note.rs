@@ -12,7 +12,6 @@ use seedbed_base::replication::vocabulary::amount;
 
 /// A record that did not survive the way from one version to another.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Damage {
     /// The kind of damage.
     pub kind: DamageKind,
@@ -37,7 +36,6 @@ pub struct Damage {
 
 /// A kind of [`Damage`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum DamageKind {
     /// The reader could not decode the record, or could not encode it again.
     Undecodable,
@@ -49,7 +47,6 @@ pub enum DamageKind {
 
 /// The reason why a broker takes a message back from an instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Redelivery {
     /// The handler failed.
     Failed,
@@ -64,7 +61,6 @@ pub enum Redelivery {
 notes!(
     /// An event that a node reports.
     #[derive(Clone, Debug, Hash)]
-    #[non_exhaustive]
     #[allow(missing_docs, reason = "each variant describes its fields")]
     pub enum Note {
         /// An instance finished a request that `waited` for a worker and then `took` its time. It

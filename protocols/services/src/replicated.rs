@@ -14,10 +14,8 @@ use super::{
 };
 use seedbed_base::inspect::StoredValue;
 use seedbed_base::kv::{self, Content};
-use seedbed_base::replication::vocabulary::{joined, united};
-use seedbed_layers::{
-    GROUP_MESSAGES, GROUP_NOTES, LoggedWrite, STORE_MESSAGES, STORE_NOTES, Turn, Upper,
-};
+use seedbed_base::replication::vocabulary::{LoggedWrite, joined, united};
+use seedbed_layers::{GROUP_MESSAGES, GROUP_NOTES, STORE_MESSAGES, STORE_NOTES, Turn, Upper};
 
 impl Upper for Node {
     const MESSAGE_KINDS: &[&str] = united!(Message::KINDS, joined!(GROUP_MESSAGES, STORE_MESSAGES));

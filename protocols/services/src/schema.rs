@@ -11,7 +11,6 @@ use super::{Settings, Version};
 
 /// A record type.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Schema {
     /// The name.
     pub name: String,
@@ -37,7 +36,6 @@ pub struct Schema {
 /// The reader of scenario files calls them only through this value. A module of the browser's lab
 /// that lists scenarios with services but never runs them therefore does not link them.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Codecs {
     /// [`Definition::load`].
     pub load: fn(&Sources, &str, Option<&str>) -> Result<Definition>,
@@ -92,7 +90,6 @@ pub struct Compatibility {
 
 /// A record as it is sent and stored.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Encoded {
     /// The bytes.
     pub bytes: Bytes,

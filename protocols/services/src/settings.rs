@@ -14,7 +14,6 @@ pub type Version = u32;
 
 /// A system of services, stores and brokers.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Settings {
     /// The record types.
     pub schemas: Vec<Schema>,
@@ -40,7 +39,6 @@ pub struct Settings {
 
 /// The harm that a design accepts on purpose, each kind with the names of its parts or effects.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Intended {
     /// Those whose work may be lost, dropped or left unfinished.
     pub loss: Vec<String>,
@@ -52,7 +50,6 @@ pub struct Intended {
 
 /// A service level objective.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Slo {
     /// The time within which a request should be acknowledged.
     pub latency: Span,
@@ -62,7 +59,6 @@ pub struct Slo {
 
 /// A program that runs on one or more instances.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Service {
     /// The name.
     pub name: String,
@@ -106,7 +102,6 @@ pub struct Service {
 
 /// The steps that a service takes for one kind of request.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Handler {
     /// The name.
     pub name: String,
@@ -125,7 +120,6 @@ pub struct Endpoint {
 
 /// The rule by which a balancer chooses among the ready instances.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Balance {
     /// Each instance in turn.
     #[default]
@@ -139,7 +133,6 @@ pub enum Balance {
 /// The behaviour of the callers of one service, store or broker. Each calling node has its own
 /// budget and circuit breaker.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Policy {
     /// The time after which an attempt is abandoned.
     pub timeout: Span,
@@ -165,7 +158,6 @@ pub struct Policy {
 
 /// The replacement of a service's version, a few instances at a time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Rollout {
     /// The time at which it begins. It replaces any rollout that is still going on.
     pub at: Span,
@@ -183,7 +175,6 @@ pub struct Rollout {
 
 /// The rule that sizes a service by the share of its workers that are busy.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Autoscale {
     /// The highest number of instances.
     pub max: u32,
@@ -197,7 +188,6 @@ pub struct Autoscale {
 
 /// A database of records and effects, by key.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Store {
     /// The name.
     pub name: String,
@@ -248,7 +238,6 @@ pub struct Store {
 
 /// The copies of a store or a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Replication {
     /// The number of replicas.
     pub replicas: u32,
@@ -258,7 +247,6 @@ pub struct Replication {
 
 /// Work that goes through all records of a store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Job {
     /// The earliest time at which it begins. A store runs one job at a time.
     pub at: Span,
@@ -272,7 +260,6 @@ pub struct Job {
 
 /// A kind of [`Job`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum JobKind {
     /// Changes the columns at once, and leaves the records as they are.
     #[default]
@@ -287,7 +274,6 @@ pub enum JobKind {
 
 /// A message broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Broker {
     /// The name.
     pub name: String,
@@ -318,7 +304,6 @@ pub struct Broker {
 /// A subscription, among whose service's instances the messages of a topic are divided. For a log,
 /// this is a consumer group.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Consumer {
     /// The name.
     pub name: String,
@@ -357,7 +342,6 @@ pub struct Consumer {
 
 /// A bug that can be planted to test the checkers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Planted {
     /// No bug.
     #[default]

@@ -144,7 +144,6 @@ pub(super) enum Remote {
 
 /// The reason why a text is not a valid step or statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StepError {
     /// The position of the wrong part in the text, which is empty at the end.
     pub span: Range<usize>,

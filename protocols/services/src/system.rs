@@ -14,7 +14,6 @@ use seedbed_storage::EngineSetup;
 
 /// The role of a node that is not a client. Instances and shards count from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Place {
     /// The balancer of a service.
     Balancer(usize),
@@ -30,7 +29,6 @@ pub enum Place {
 
 /// A part of a system that receives calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum Target {
     /// A service.
     Service(usize),
@@ -42,7 +40,6 @@ pub enum Target {
 
 /// The settings of a run, with the address of each part.
 #[derive(Debug, PartialEq)]
-#[non_exhaustive]
 pub struct System {
     /// The settings.
     pub settings: Settings,
@@ -69,7 +66,6 @@ pub struct Server {
 
 /// The configuration of a node.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum Config {
     /// A balancer.
     Balancer(Server),

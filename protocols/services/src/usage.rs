@@ -8,7 +8,6 @@ use super::{Service, Step, Version};
 
 /// The facts about one step that are true if they were ever true.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StepUsage {
     /// Whether its handler got as far as the step.
     pub was_reached: bool,

@@ -100,7 +100,8 @@
 //!   reads](long_reads) is also limited. These may block a follower from applying entries for as
 //!   long as they run.
 //! - A follower requests the same missing entries at most once per [`Settings::ask_again_after`].
-//! - A client has one write in progress at a time. Up to [`WAITING_WRITES_MAX`] more are queued,
+//! - A client has one write in progress at a time. Up to
+//!   [`WAITING_WRITES_MAX`](seedbed_base::replication::calls::WAITING_WRITES_MAX) more are queued,
 //!   and further writes fail as overloaded.
 //! - The host limits the size of inboxes. A message dropped by a full inbox is retried or detected
 //!   as missing, as if the network had lost it.
@@ -163,7 +164,6 @@ pub use node::Node;
 pub use reads::long_reads;
 pub use reads::waiting::WAITING_READS_MAX;
 pub use replica::Replica;
-pub use seedbed_base::replication::calls::WAITING_WRITES_MAX;
 pub use settings::{
     ARBITER, Acknowledgement, Apply, ArbiterConfig, Arbitration, Cascade, Choice, Choose,
     ClientConfig, CommitPoint, Config, Election, Group, Guard, Guarded, Keep, Level, LongReads,

@@ -8,7 +8,6 @@ use crate::pages::{Kind, PageNo, PageRef, ReadPages};
 
 /// A memtable, a table, a segment or a page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Piece {
     /// The name, such as `table 3`.
     pub name: String,
@@ -22,7 +21,6 @@ pub struct Piece {
 
 /// A record of a [`Piece`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PieceRecord {
     /// The key.
     pub key: Bytes,

@@ -11,7 +11,6 @@ use super::program::STATEMENTS_MAX;
 
 /// One attempt at a transaction. Older transactions sort first, and a retry keeps its age.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub struct TransactionId {
     /// The request that submitted the transaction.
     pub request: RequestId,
@@ -64,7 +63,6 @@ impl Tag {
 
 /// A key with one of its values.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Row {
     /// The key.
     pub key: Bytes,
@@ -139,7 +137,6 @@ impl fmt::Display for Keys {
 /// A statement that accesses data. `V` is the type of its values: an expression in a program, and
 /// the computed value in a message. A value of `None` is null.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Command<V = Option<Bytes>> {
     /// Reads a key or a range.
     Read {
@@ -230,7 +227,6 @@ macro_rules! causes {
     ($($cause:ident $name:literal $about:literal,)*) => {
         /// The reason why a transaction aborted.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[non_exhaustive]
         pub enum Cause {
             $(#[doc = $about] $cause,)*
         }

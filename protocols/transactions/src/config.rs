@@ -10,7 +10,6 @@ use seedbed_storage::EngineSetup;
 
 /// A kind of concurrency control. The [module](super) compares them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Isolation {
     /// Reads see uncommitted writes.
     ReadUncommitted,
@@ -70,7 +69,6 @@ impl Isolation {
 
 /// The rule for two transactions that write the same key under snapshot isolation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Conflicts {
     /// The second writer waits for a lock, and aborts if the first commits.
     FirstUpdaterWins,
@@ -80,7 +78,6 @@ pub enum Conflicts {
 
 /// The way in which a partition handles deadlocks. A lock timeout applies in every case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Deadlocks {
     /// Finds cycles among its own waiting transactions, and aborts the one with the fewest locks.
     Detect,
@@ -94,7 +91,6 @@ pub enum Deadlocks {
 
 /// The protocol that commits a transaction on several partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Commit {
     /// A coordinator collects votes and logs its decision.
     TwoPhase,
@@ -107,7 +103,6 @@ pub enum Commit {
 
 /// The source of the timestamps of snapshots and commits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Timestamps {
     /// Each partition counts its own commits, so each has its own snapshot of a transaction.
     PerPartition,
@@ -120,7 +115,6 @@ pub enum Timestamps {
 
 /// The part of an aborted transaction that a retry repeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Retry {
     /// Every statement.
     Transaction,
@@ -130,7 +124,6 @@ pub enum Retry {
 
 /// A bug that tests plant to show that the checkers find it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Planted {
     /// No bug.
     #[default]

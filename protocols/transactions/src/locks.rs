@@ -18,7 +18,6 @@ pub(super) type Sessions = BTreeMap<TransactionId, Session>;
 
 /// A lock that a transaction holds or needs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Lock {
     /// The locked keys, whether or not they exist.
     pub keys: Keys,
@@ -37,7 +36,6 @@ pub enum LockMode {
 
 /// A statement that is waiting for other transactions to end.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Wait {
     /// The lock that it needs, or `None` for a snapshot read that waits for a commit.
     pub lock: Option<Lock>,

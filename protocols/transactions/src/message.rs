@@ -44,7 +44,6 @@ impl Execute {
 
 /// A message between nodes.
 #[derive(Clone, Debug, Hash)]
-#[non_exhaustive]
 pub enum Message {
     /// A driver asks a partition to execute a command.
     Statement(TransactionId, Execute),
@@ -157,7 +156,6 @@ impl Payload for Message {
 
 /// A timer of any node.
 #[derive(Clone, Copy, Debug, Hash)]
-#[non_exhaustive]
 pub enum Timer {
     /// A driver continues after a pause, unless it is past this step.
     Resume(RequestId, u32),

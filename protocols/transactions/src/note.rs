@@ -13,7 +13,6 @@ use seedbed_base::replication::vocabulary::amount;
 notes!(
     /// An event in the trace. It is displayed as a sentence whose implied subject is the node.
     #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-    #[non_exhaustive]
     pub enum Note {
         /// A driver began an attempt. Attempts after the first are retries.
         #[kind = "began"]

@@ -53,7 +53,6 @@ settings! {
     /// `n` splits make `n + 1` partitions, which the first `n + 1` replicas hold in order. Every other
     /// replica, apart from the coordinator, is a read replica of all partitions.
     #[derive(Clone, Debug, PartialEq, Eq)]
-    #[non_exhaustive]
     pub struct Settings {
         /// The number of replicas in the cluster.
         replica_count: u32 = 1;

@@ -9,7 +9,6 @@ use super::store::{Recovered, Store, Table};
 
 /// One committed value of a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Version {
     /// The commit timestamp. A snapshot sees the last version at or before its own timestamp.
     pub at: Timestamp,

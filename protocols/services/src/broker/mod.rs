@@ -38,7 +38,6 @@ use seedbed_storage::{Change, Milestones};
 
 /// A consumer's unfinished messages in one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Backlog {
     /// The consumer.
     pub consumer: usize,

@@ -20,7 +20,6 @@ use crate::{Body, Failure, Message, Note, Timer, Version};
 
 /// The state of an instance's program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Phase {
     /// The node has started, and waits for its balancer to name a version.
     Unassigned,

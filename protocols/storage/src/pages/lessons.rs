@@ -22,7 +22,6 @@ pub const INSERTED: &str = ROWS[8];
 
 /// One order in which a reader and a writer can take their steps.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Interleaving {
     /// Each step: whether it is the writer's, and the number and the keys of its page.
     pub steps: Vec<(bool, u32, Vec<String>)>,
@@ -35,7 +34,6 @@ pub struct Interleaving {
 
 /// The size of a tree, and the cost of reading all of it in order.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Shape {
     /// The number of levels, which is the number of pages that a lookup reads.
     pub levels: u8,

@@ -44,7 +44,6 @@ pub struct Partition {
 
 /// The state of an open transaction at one partition.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Session {
     /// The timestamp of the snapshot, once the transaction has one.
     pub snapshot: Option<Timestamp>,
@@ -70,7 +69,6 @@ pub struct Session {
 
 /// A yes vote.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Prepared {
     /// The lowest timestamp at which the transaction can commit.
     pub at: Timestamp,

@@ -165,7 +165,7 @@ pub(crate) fn service_fields(pass: &mut Pass<'_>, it: &mut Service, scope: Scope
         /// The site that it is in.
         site: scope.site() => it.site;
         /// The error of its clocks.
-        clock: clock() => it.clock;
+        clock: clock() => it.clock, safer: Safer::Lower;
     });
 }
 

@@ -191,7 +191,6 @@ fn unused_policy(settings: &Settings, part: Target) -> Option<String> {
         Target::Service(it) => &settings.services[it].name,
         Target::Store(it) => &settings.stores[it].name,
         Target::Broker(it) => &settings.brokers[it].name,
-        _ => return None,
     };
     let fields = changes(settings.policy(part), &Policy::default(), &policy_fields);
     let fields = Vec::from_iter(fields.iter().map(|(field, _)| format!("`{field}`")));

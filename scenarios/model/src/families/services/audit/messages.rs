@@ -307,7 +307,6 @@ impl<'a> Owed<'a> {
         match self.receiver {
             Receiver::Consumer(it) => facts.settings.consumers[it].endpoint,
             Receiver::Handler(endpoint) => endpoint,
-            other => unreachable!("no step sends to {other:?}"),
         }
     }
 

@@ -148,7 +148,6 @@ impl Inquiry<'_> {
                 Some(&settings.consumers[it]),
             ),
             Receiver::Handler(endpoint) => (endpoint.service, None),
-            _ => return None,
         };
         let published = last(&self.own, &|_, it| {
             consumer.is_some() && matches!(it, Note::Published { .. })
