@@ -2,6 +2,7 @@
 
 use seedbed_checkers::bounds::{self, Subject};
 use seedbed_model::catalog;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
@@ -52,8 +53,14 @@ pub(crate) fn table() -> Result<String, String> {
 /// Runs a scenario at a level, and says whether its anomaly occurred or how it was prevented.
 fn cell(name: &str, level: &str) -> Result<&'static str, String> {
     let entry = catalog::find(name).map_err(|error| error.to_string())?;
-    let (_, scenario) = edit::apply(name, entry.text, &[format!("isolation={level}")])
-        .map_err(|error| error.to_string())?;
+    let scenario = edit::apply(
+        &Protocols::BUILT_IN,
+        name,
+        entry.text,
+        &[format!("isolation={level}")],
+    )
+    .map_err(|error| error.to_string())?
+    .scenario;
     let mut run = session::open(name, scenario, Seed(1), Keep::Digest);
     run.run_to_end();
     let verdicts = run.outcome().verdicts;

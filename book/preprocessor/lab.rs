@@ -11,6 +11,7 @@ use seedbed_import::{self as import, Hints};
 use seedbed_lab::layout::Size;
 use seedbed_lab::web::{Link, WebLab};
 use seedbed_lab::{canvas, picture};
+use seedbed_model::file::{Protocols, ScenarioFile};
 use seedbed_model::{catalog, file};
 use seedbed_report::Report;
 use seedbed_session::{self as session, Keep, Session};
@@ -202,7 +203,9 @@ impl Lab for Catalog {
 
     fn compare(&self, compare: &Compare) -> Result<(String, String), String> {
         let (name, text) = (&compare.scenario, self.show(&compare.scenario)?);
-        let designs = compare::designs(name, &text, &compare.settings);
+        let file = ScenarioFile::read(Protocols::BUILT_IN, name, &text)
+            .map_err(|errors| errors.to_string())?;
+        let designs = compare::designs(&file, &compare.settings);
         let designs = designs.map_err(|error| error.to_string())?;
         let comparison = Comparison::of(name, compare.seeds, &designs);
         if comparison.to_text().contains("no difference is proven") {

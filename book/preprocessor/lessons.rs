@@ -1,7 +1,7 @@
 //! The directives that tell a course page's story: `moment` and `rerun`.
 
 use seedbed_explain::experiment::Variant;
-use seedbed_explain::lesson::{Effects, Figures, Presentation};
+use seedbed_explain::lesson::{Effects, Figures};
 use seedbed_explain::search::why;
 use seedbed_lab::layout::Size;
 use seedbed_lab::{canvas, draw, picture};
@@ -98,10 +98,7 @@ pub(crate) fn rerun(arguments: &[&str]) -> Result<String, String> {
         &|| open(&changed, Keep::Everything),
         &lab,
     );
-    let (subject, about) = (
-        Presentation::of(original.text()).subject,
-        original.scenario(),
-    );
+    let (subject, about) = (original.file().presentation().subject, original.scenario());
     let old = Figures::with_subject(&before, &subject, about, about);
     let new = Figures::with_subject(&after, &subject, about, changed.scenario());
     report.set_bounds_aside();

@@ -27,7 +27,8 @@ fn synced() -> String {
 }
 
 fn parse(text: &str) -> Scenario {
-    file::parse_for::<Node>(NAME, text).unwrap_or_else(|errors| panic!("{errors}"))
+    file::parse_among(file::Protocols::with::<Node>(), NAME, text)
+        .unwrap_or_else(|errors| panic!("{errors}"))
 }
 
 /// Runs a seed sweep by calling the libraries directly, without starting the program.
@@ -271,7 +272,7 @@ fn mistakes_in_the_file_are_reported_with_their_place() {
     for (text, expected) in [
         (UNSYNCED.replace("sync =", "synk ="), "`sync`"),
         (
-            UNSYNCED.replacen("\"counter\"", "\"chain\"", 1),
+            UNSYNCED.replacen("\"counter\"", "\"countre\"", 1),
             "`counter`",
         ),
         (
@@ -285,7 +286,7 @@ fn mistakes_in_the_file_are_reported_with_their_place() {
         (with("[[node]]\nname = \"third\""), "exactly 2"),
         (with(message), "`stored`"),
     ] {
-        let errors = file::parse_for::<Node>(NAME, &text)
+        let errors = file::parse_among(file::Protocols::with::<Node>(), NAME, &text)
             .expect_err(expected)
             .to_string();
         assert!(errors.contains(expected), "{errors}");

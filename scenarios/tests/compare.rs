@@ -1,6 +1,7 @@
 //! Tests that compare designs whose difference is known.
 
 use seedbed_explain::sweep::Seeds;
+use seedbed_model::file::{Protocols, ScenarioFile};
 use seedbed_test_size::size;
 use seedbed_tools::compare::*;
 
@@ -30,10 +31,14 @@ fn setting(text: &str) -> Setting {
     text.parse().expect("a setting")
 }
 
+fn read(text: &str) -> ScenarioFile {
+    ScenarioFile::read(Protocols::BUILT_IN, "a.toml", text).expect("a valid file")
+}
+
 /// Returns descriptions of the designs built from space-separated settings.
 fn made(settings: &str) -> Result<Vec<String>, String> {
     let settings: Vec<Setting> = settings.split(' ').map(setting).collect();
-    let designs = designs("a.toml", FILE, &settings).map_err(|error| error.to_string())?;
+    let designs = designs(&read(FILE), &settings).map_err(|error| error.to_string())?;
     let describe = |design: &Design| {
         let chosen: Vec<String> = design.chosen.iter().map(Chosen::to_string).collect();
         chosen.join(", ")
@@ -53,7 +58,7 @@ fn compared(settings: &[&str], seeds: &str) -> Comparison {
 fn compared_in(file: &str, settings: &[&str], seeds: &str) -> Comparison {
     let seeds: Seeds = seeds.parse().expect("seeds");
     let settings: Vec<Setting> = settings.iter().map(|it| setting(it)).collect();
-    let designs = designs("a.toml", file, &settings).unwrap_or_else(|error| panic!("{error}"));
+    let designs = designs(&read(file), &settings).unwrap_or_else(|error| panic!("{error}"));
     Comparison::of("a.toml", seeds, &designs)
 }
 

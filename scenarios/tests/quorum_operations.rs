@@ -1,6 +1,7 @@
 //! Checks that leaderless settings behave like their counterparts in Cassandra and Riak, and that
 //! operator commands take effect.
 
+use seedbed_model::file::Protocols;
 use seedbed_model::file::{self, edit};
 use seedbed_report::Report;
 
@@ -41,8 +42,8 @@ fn crashes(nodes: &[&str], at: &str, until: &str) -> String {
 
 fn with(text: &str, assignments: &[&str]) -> String {
     let assignments: Vec<String> = assignments.iter().map(ToString::to_string).collect();
-    let edited = edit::apply("test.toml", text, &assignments);
-    edited.unwrap_or_else(|errors| panic!("{errors}")).0
+    let edited = edit::apply(&Protocols::BUILT_IN, "test.toml", text, &assignments);
+    edited.unwrap_or_else(|errors| panic!("{errors}")).text
 }
 
 /// Returns the result of each read, which is `None` if the key was absent. Every operation must

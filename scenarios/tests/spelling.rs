@@ -1,6 +1,7 @@
 //! Checks that error messages suggest the correct name for misspelt table headers, and for settings
 //! that use another system's name.
 
+use seedbed_model::file::Protocols;
 use seedbed_model::file::{self, edit};
 
 use crate::runs::changed;
@@ -89,7 +90,13 @@ fn a_setting_under_another_systems_name_is_corrected_in_files_and_assignments() 
         let assignment = format!("{given} = 2");
         let expected = format!("did you mean `{meant}`?");
         assert_eq!(help(&scenario(protocol, &assignment)), [expected]);
-        let error = edit::apply("t.toml", &scenario(protocol, ""), &[assignment]).unwrap_err();
+        let error = edit::apply(
+            &Protocols::BUILT_IN,
+            "t.toml",
+            &scenario(protocol, ""),
+            &[assignment],
+        )
+        .unwrap_err();
         let expected = format!("did you mean `cluster.{meant}`?");
         assert!(error.to_string().contains(&expected), "{error}");
     }

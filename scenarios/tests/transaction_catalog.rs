@@ -2,6 +2,7 @@
 //! and that their suggestions have the effects that the scenarios and the book describe.
 
 use seedbed_model::catalog;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
@@ -86,7 +87,9 @@ fn suggestions_change_the_values_and_waits_as_described() {
         let name = format!("transactions/{name}");
         let scenario = catalog::load(&name).expect("a scenario");
         let set = &scenario.suggestions[suggestion].set;
-        let (_, changed) = edit::apply(&name, text(&name), set).expect("a valid change");
+        let changed = edit::apply(&Protocols::BUILT_IN, &name, text(&name), set)
+            .expect("a valid change")
+            .scenario;
         let run = session::open(&name, changed, Seed(1), Keep::Digest);
         let report = run.report().to_text();
         let words: Vec<&str> = report.split_whitespace().collect();

@@ -1,6 +1,7 @@
 //! Tests of the warnings about settings that have no effect.
 
 use seedbed_model::catalog::CATALOG;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::{self, edit};
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
@@ -11,19 +12,19 @@ const NODES: &str = r#"node = [{ name = "a" }, { name = "b" }, { name = "c" }]"#
 const MASTER: &str = r#"service = [{ name = "master", kind = "master", timeout = "500ms" }]"#;
 
 /// Returns a short scenario that runs a workload on three replicas, with `assignments` applied.
-fn scenario(protocol: &str, assignments: &[&str]) -> (String, file::Scenario) {
+fn scenario(protocol: &str, assignments: &[&str]) -> file::ScenarioFile {
     let service = if protocol == "chain" { MASTER } else { "" };
     let duration = size("120ms", "300ms");
     let text = format!(
         "schema = 1\ntitle = \"t\"\nduration = \"{duration}\"\n{LOAD}\n{NODES}\n{service}\n[cluster]\nprotocol = \"{protocol}\"\n"
     );
     let assignments: Vec<String> = assignments.iter().map(ToString::to_string).collect();
-    edit::apply("t.toml", &text, &assignments).unwrap_or_else(|error| panic!("{error}"))
+    edit::apply(&Protocols::BUILT_IN, "t.toml", &text, &assignments)
+        .unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn warnings(protocol: &str, assignments: &[&str]) -> Vec<String> {
-    let (text, scenario) = scenario(protocol, assignments);
-    file::warnings(&text, &scenario)
+    scenario(protocol, assignments).warnings()
 }
 
 /// Returns the digest and the history of a run.
@@ -95,18 +96,18 @@ fn a_setting_that_is_reported_as_unused_leaves_the_digest_unchanged() {
     for (protocol, base, name, assignment) in UNUSED {
         let changed = [base, &[*assignment][..]].concat();
         let (unchanged, changed) = (scenario(protocol, base), scenario(protocol, &changed));
-        assert_eq!(
-            file::warnings(&unchanged.0, &unchanged.1),
-            [""; 0],
-            "{base:?}"
-        );
-        let found = file::warnings(&changed.0, &changed.1);
+        assert_eq!(unchanged.warnings(), [""; 0], "{base:?}");
+        let found = changed.warnings();
         let start = format!("`{name}` has no effect");
         assert!(
             matches!(&found[..], [only] if only.starts_with(&start)),
             "{assignment}: {found:?}"
         );
-        assert_eq!(run(unchanged.1).0, run(changed.1).0, "{assignment}");
+        assert_eq!(
+            run(unchanged.scenario).0,
+            run(changed.scenario).0,
+            "{assignment}"
+        );
     }
 }
 
@@ -117,8 +118,8 @@ fn an_unused_clock_leaves_the_history_unchanged() {
     let changed = ["conflicts=siblings", "cluster.clock=lamport"];
     assert_eq!(warnings("multi-leader", &changed).len(), 1);
     assert_eq!(
-        run(scenario("multi-leader", &changed).1).1,
-        run(scenario("multi-leader", &changed[..1]).1).1
+        run(scenario("multi-leader", &changed).scenario).1,
+        run(scenario("multi-leader", &changed[..1]).scenario).1
     );
 }
 
@@ -165,7 +166,14 @@ fn a_setting_of_one_replica_is_reported_with_its_name() {
 fn no_catalog_scenario_has_an_unused_setting() {
     let found: Vec<_> = CATALOG
         .iter()
-        .map(|entry| (entry.name, file::warnings(entry.text, &entry.load())))
+        .map(|entry| {
+            (
+                entry.name,
+                file::ScenarioFile::read(Protocols::BUILT_IN, entry.name, entry.text)
+                    .unwrap()
+                    .warnings(),
+            )
+        })
         .filter(|(_, warnings)| !warnings.is_empty())
         .collect();
     assert!(found.is_empty(), "{found:#?}");

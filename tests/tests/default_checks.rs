@@ -2,7 +2,8 @@
 
 use seedbed_explain::search::why;
 use seedbed_model::catalog;
-use seedbed_model::file::{self, Scenario, edit};
+use seedbed_model::file::Protocols;
+use seedbed_model::file::{self, edit};
 use seedbed_report::{Conclusion, Report, VerdictReport};
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
@@ -55,14 +56,20 @@ acknowledgement = "majority"
 delay = "30ms"
 "#;
 
-fn edited(text: &str, assignments: &[&str]) -> (String, Scenario) {
+fn edited(text: &str, assignments: &[&str]) -> file::ScenarioFile {
     let text = catalog::find(text).map_or(text, |it| it.text);
     let assignments = Vec::from_iter(assignments.iter().map(ToString::to_string));
-    edit::apply("test.toml", text, &assignments).unwrap_or_else(|error| panic!("{error}"))
+    edit::apply(&Protocols::BUILT_IN, "test.toml", text, &assignments)
+        .unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn run(text: &str, assignments: &[&str], keep: Keep) -> Session {
-    let mut session = session::open("test.toml", edited(text, assignments).1, Seed(1), keep);
+    let mut session = session::open(
+        "test.toml",
+        edited(text, assignments).scenario,
+        Seed(1),
+        keep,
+    );
     session.run_to_end();
     session
 }
@@ -81,7 +88,7 @@ fn holds(report: &Report, check: &str) -> Option<bool> {
 fn explanation(text: &str, assignments: &[&str]) -> String {
     let session = run(text, assignments, Keep::Everything);
     let incident = &session.incidents()[0];
-    let cause = why::trace(&edited(text, assignments).1, &session, incident).cause;
+    let cause = why::trace(&edited(text, assignments).scenario, &session, incident).cause;
     format!("{} {cause:?}", incident.summary)
 }
 
@@ -242,8 +249,8 @@ fn a_restarted_follower_serves_no_rewound_state() {
 #[test]
 fn settings_that_do_less_than_they_seem_to_get_a_warning() {
     let warnings = |assignments: &[&str]| {
-        let (text, scenario) = edited(ELECTED, assignments);
-        file::warnings(&text, &scenario).join(" ")
+        let file = edited(ELECTED, assignments);
+        file.warnings().join(" ")
     };
     let read = "step+={client='a',at='2s',do='get',key='x',replica='leader'}";
     let crash = "fault+={kind='crash',node='leader',at='2s'}";
@@ -254,8 +261,8 @@ fn settings_that_do_less_than_they_seem_to_get_a_warning() {
 
 #[test]
 fn initial_data_that_survives_a_replaced_disk_gets_a_warning() {
-    let (text, scenario) = edited(TRANSACTIONS, &["initial={a=1}", &replace("replica-1", 50)]);
-    let warnings = file::warnings(&text, &scenario).concat();
+    let file = edited(TRANSACTIONS, &["initial={a=1}", &replace("replica-1", 50)]);
+    let warnings = file.warnings().concat();
     assert!(
         warnings.contains("does not destroy the initial data of replica-1"),
         "{warnings}"
@@ -271,7 +278,7 @@ fn no_isolation_level_cures_a_disk_that_loses_commits_under_load() {
         TRANSACTIONS,
         &[load, lies, crash, "duration=500ms", "client_timeout=50ms"],
     )
-    .1;
+    .scenario;
     let causes = (1..=size::cases(8)).flat_map(|seed| {
         let open = || session::open("test.toml", scenario.clone(), Seed(seed), Keep::Everything);
         let mut session = open();
@@ -290,7 +297,7 @@ fn no_isolation_level_cures_a_disk_that_loses_commits_under_load() {
 fn a_global_index_must_agree_with_the_rows_in_the_end() {
     let verdict = |faults: &[&str]| holds(&outcome("ddia/6-5", faults), "no-stale-index");
     assert_eq!(verdict(&[]), Some(true));
-    let scenario = edited("ddia/6-5", &[]).1;
+    let scenario = edited("ddia/6-5", &[]).scenario;
     let last = (scenario.duration.as_nanos() / 1_000_000) as u32 - 11;
     assert_eq!(
         verdict(&[&replace(&scenario.replicas[1].name, last)]),
@@ -393,8 +400,8 @@ fn two_deletes_of_an_absent_key_get_a_warning() {
     let warnings = |other| {
         let steps = [step("a", 10, "delete token"), step("b", 15, other)];
         let assignments = ["isolation=snapshot", &steps[0], &steps[1]];
-        let (text, scenario) = edited(TRANSACTIONS, &assignments);
-        file::warnings(&text, &scenario).concat()
+        let file = edited(TRANSACTIONS, &assignments);
+        file.warnings().concat()
     };
     assert!(warnings("delete token").contains("a delete of token counts as a write"));
     assert_eq!(warnings("delete other"), "");
@@ -427,8 +434,8 @@ fn a_reused_number_and_a_miss_on_another_device_are_not_ok_without_expectations(
 #[test]
 fn retention_warns_that_the_memory_engine_keeps_its_whole_log() {
     let warnings = |engine| {
-        let (text, scenario) = edited(ELECTED, &["retention={ keep = 'slots' }", engine]);
-        file::warnings(&text, &scenario).concat()
+        let file = edited(ELECTED, &["retention={ keep = 'slots' }", engine]);
+        file.warnings().concat()
     };
     assert!(warnings("engine=memory").contains("`retention` drops nothing"));
     assert_eq!(warnings("engine=lsm"), "");

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 
 use proptest::prelude::*;
 use seedbed_model::catalog::{self, CATALOG};
+use seedbed_model::file::Protocols;
 use seedbed_model::file::edit::{EditError, apply, options};
 use seedbed_model::file::{self, Scenario};
 use seedbed_report::Report;
@@ -55,13 +56,15 @@ node = [{ name = "a", site = "eu" }, { name = "b", site = "us" }, { name = "c", 
 network.matrix = { sites = ["eu", "us"], delays = [["1ms", "40ms"], ["42ms", "1ms"]] }
 "#;
 
-fn try_edit(text: &str, assignments: &[&str]) -> Result<(String, Scenario), EditError> {
+fn try_edit(text: &str, assignments: &[&str]) -> Result<file::ScenarioFile, EditError> {
     let assignments: Vec<String> = assignments.iter().map(|it| (*it).to_owned()).collect();
-    apply("a.toml", text, &assignments)
+    apply(&Protocols::BUILT_IN, "a.toml", text, &assignments)
 }
 
 fn edit(text: &str, assignments: &[&str]) -> (String, Scenario) {
-    try_edit(text, assignments).unwrap_or_else(|error| panic!("{assignments:?}: {error}"))
+    let file =
+        try_edit(text, assignments).unwrap_or_else(|error| panic!("{assignments:?}: {error}"));
+    (file.text, file.scenario)
 }
 
 fn link(scenario: &Scenario, from: u32, to: u32) -> &LinkSpec {
@@ -235,7 +238,7 @@ fn errors_say_what_was_expected() {
         assert!(summary.contains(expected), "{assignment}: {summary}");
     }
     assert!(try_edit("[not toml", &["routing=leader"]).is_err());
-    assert_eq!(options("[not toml"), []);
+    assert_eq!(options(&Protocols::BUILT_IN, "[not toml"), []);
 }
 
 const ANY_ASSIGNMENT: &str = concat!(
@@ -252,7 +255,7 @@ proptest! {
         text in prop::sample::select(&[FILE, SITES][..]),
         assignments in prop::collection::vec(prop_oneof![9 => ANY_ASSIGNMENT, 1 => "(?s:.{0,6}=?.{0,6})"], 1..4),
     ) {
-        if let Err(error) = apply("a.toml", text, &assignments) {
+        if let Err(error) = apply(&Protocols::BUILT_IN, "a.toml", text, &assignments) {
             prop_assert!(!error.summary().contains(char::is_control), "{error:?}");
         }
     }
@@ -264,7 +267,7 @@ fn option<'a>(all: &'a [SettingView], path: &str) -> Option<&'a SettingView> {
 
 #[test]
 fn options_show_stated_inherited_and_default_values_in_order() {
-    let all = options(FILE);
+    let all = options(&Protocols::BUILT_IN, FILE);
     let expected = [
         ("routing", "token"),
         ("election", "not set"),
@@ -284,15 +287,20 @@ fn options_show_stated_inherited_and_default_values_in_order() {
         expected
     );
     assert_eq!(
-        option(&options(SITES), "link.a.b.delay").unwrap().current,
+        option(&options(&Protocols::BUILT_IN, SITES), "link.a.b.delay")
+            .unwrap()
+            .current,
         "40ms"
     );
-    assert_eq!(options(&FILE.replace('\n', "\r\n")), all);
+    assert_eq!(
+        options(&Protocols::BUILT_IN, &FILE.replace('\n', "\r\n")),
+        all
+    );
 }
 
 #[test]
 fn options_omit_what_does_not_apply() {
-    let all = options(FILE);
+    let all = options(&Protocols::BUILT_IN, FILE);
     for path in [
         "title",
         "conflicts",
@@ -302,7 +310,10 @@ fn options_omit_what_does_not_apply() {
     ] {
         assert_eq!(option(&all, path), None);
     }
-    let leaderless = options(catalog::find("ddia/5-10").unwrap().text);
+    let leaderless = options(
+        &Protocols::BUILT_IN,
+        catalog::find("ddia/5-10").unwrap().text,
+    );
     assert!(option(&leaderless, "conflicts").is_some());
     for path in ["routing", "apply.delay", "node.replica-1.may_lead"] {
         assert_eq!(option(&leaderless, path), None);
@@ -312,7 +323,10 @@ fn options_omit_what_does_not_apply() {
 #[test]
 fn options_of_a_large_scenario_are_bounded() {
     let step = "[[step]]\nat = \"1ms\"\nclient = \"phone\"\ndo = \"get\"\nkey = \"k\"\n";
-    let all = options(&(FILE.replace("replicas = 3", "replicas = 100") + &step.repeat(100_000)));
+    let all = options(
+        &Protocols::BUILT_IN,
+        &(FILE.replace("replicas = 3", "replicas = 100") + &step.repeat(100_000)),
+    );
     assert!(option(&all, "node.follower-99.engine").is_some());
     assert!(option(&all, "step.1.at").is_some());
     assert!(all.len() < 2_000, "{}", all.len());
@@ -327,7 +341,7 @@ fn listed_values_have_a_meaning_and_apply_or_are_refused_with_a_reason() {
     let small = ["ddia/5-3", "ddia/5-10", "ddia/7-1"];
     for entry in size::chosen(CATALOG, |it| small.contains(&it.name)) {
         let scenario = parse(entry.text);
-        for setting in options(entry.text) {
+        for setting in options(&Protocols::BUILT_IN, entry.text) {
             let SettingView {
                 path,
                 current,
@@ -346,7 +360,9 @@ fn listed_values_have_a_meaning_and_apply_or_are_refused_with_a_reason() {
                 let assignment = format!("{path}={value}");
                 let context = format!("{}: {assignment}", entry.name);
                 match try_edit(entry.text, &[&assignment]) {
-                    Ok((_, changed)) => {
+                    Ok(file::ScenarioFile {
+                        scenario: changed, ..
+                    }) => {
                         assert!(
                             value != current || changed == scenario,
                             "{context} is not current"
@@ -431,8 +447,14 @@ fn every_suggestion_of_the_catalog_changes_the_run_and_flips_the_same_verdicts()
         let before = open_text(entry.text, 1).report();
         for suggestion in suggestions {
             let context = format!("{}: {}", entry.name, suggestion.title);
-            let (text, _) = apply(entry.name, entry.text, &suggestion.set)
-                .unwrap_or_else(|error| panic!("{context}: {error}"));
+            let text = apply(
+                &Protocols::BUILT_IN,
+                entry.name,
+                entry.text,
+                &suggestion.set,
+            )
+            .unwrap_or_else(|error| panic!("{context}: {error}"))
+            .text;
             let after = open_text(&text, 1).report();
             assert_ne!(after.digest, before.digest, "{context}");
             writeln!(flips, "{context}").unwrap();
@@ -465,7 +487,10 @@ fn pinned_flips(is_chosen: fn(&str) -> bool) -> String {
 
 #[test]
 fn a_link_offers_the_delay_that_it_inherits() {
-    let settings = options(catalog::find("ddia/5-3").expect("a scenario").text);
+    let settings = options(
+        &Protocols::BUILT_IN,
+        catalog::find("ddia/5-3").expect("a scenario").text,
+    );
     let current = |path: &str| {
         &settings
             .iter()

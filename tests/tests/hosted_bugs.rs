@@ -125,7 +125,8 @@ impl ExternalProtocol for Ticker {
 }
 
 fn parse(text: &str) -> Scenario {
-    file::parse_for::<Ticker>("ticker.toml", text).unwrap_or_else(|it| panic!("{it}"))
+    file::parse_among(file::Protocols::with::<Ticker>(), "ticker.toml", text)
+        .unwrap_or_else(|it| panic!("{it}"))
 }
 
 fn scenario(mistake: &str, duration: &str, rest: &str) -> Scenario {

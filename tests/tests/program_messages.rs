@@ -106,7 +106,7 @@ client = [{{ name = "ann" }}, {{ name = "bob" }}]
             "[[step]]\nat = \"{at}ms\"\nclient = \"{client}\"\ndo = \"execute\"\nstatement = \"{statement}\"\n"
         );
     }
-    let records = Box::leak(Box::new(Records::running(Arc::new(Forgetful::default()))));
+    let records = &Records::running(Arc::new(Forgetful::default()));
     let scenario = file::parse_among(
         Protocols::BUILT_IN.with_records(records),
         "test.toml",

@@ -5,6 +5,7 @@
 //! The settings are drawn from those that the lab offers, so a new setting is hunted too.
 
 use seedbed_checkers::history::Operation;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::{self, Scenario, edit};
 use seedbed_report::Report;
 use seedbed_session::{self as session, Keep, Session};
@@ -46,7 +47,7 @@ fn drawn(parts: &str, random: &mut Stream) -> (String, Scenario) {
         "service" => path.matches('.').count() == 2,
         table => !OTHER_TABLES.split(' ').any(|name| name == table),
     };
-    let mut settings = edit::options(&text);
+    let mut settings = edit::options(&Protocols::BUILT_IN, &text);
     settings.retain(|it| is_free(&it.path) && !FIXED.split(' ').any(|name| name == it.path));
     for _ in 0..random.below(7) {
         let setting = random.pick(&settings).expect("there are settings");
@@ -57,8 +58,8 @@ fn drawn(parts: &str, random: &mut Stream) -> (String, Scenario) {
         };
         // A value that conflicts with another setting is left out.
         let assignment = [format!("{}={}", setting.path, value.value)];
-        if let Ok(changed) = edit::apply("drawn.toml", &text, &assignment) {
-            (text, scenario) = changed;
+        if let Ok(changed) = edit::apply(&Protocols::BUILT_IN, "drawn.toml", &text, &assignment) {
+            (text, scenario) = (changed.text, changed.scenario);
         }
     }
     (text, scenario)

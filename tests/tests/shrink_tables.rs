@@ -7,6 +7,7 @@ use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use seedbed_explain::search::shrink::{Lab, OneByOne, Shrunk, Watch, shrink};
 use seedbed_model::catalog;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::{self, Scenario, edit, reference};
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
@@ -169,7 +170,9 @@ impl Base {
                     .replace("LATE", &format!("{late_ms}ms"))
             })
             .collect();
-        edit::apply("test.toml", self.text, &assignments).unwrap_or_else(|error| panic!("{error}"))
+        let file = edit::apply(&Protocols::BUILT_IN, "test.toml", self.text, &assignments)
+            .unwrap_or_else(|error| panic!("{error}"));
+        (file.text, file.scenario)
     }
 }
 
@@ -377,8 +380,14 @@ fn one_kind_of_incident_does_not_shrink_to_another() {
         r#"fault+={ at = "15500ms", until = "18s", kind = "partition", sides = [["replica-1", "app"], ["replica-2", "replica-3", "replica-4"]] }"#,
         r#"fault+={ at = "17s", until = "18s", kind = "replace", node = "replica-1" }"#,
     ];
-    let (_, scenario) =
-        edit::apply("test.toml", GROW_AND_SHRINK, &assignments.map(String::from)).unwrap();
+    let scenario = edit::apply(
+        &Protocols::BUILT_IN,
+        "test.toml",
+        GROW_AND_SHRINK,
+        &assignments.map(String::from),
+    )
+    .unwrap()
+    .scenario;
     assert_eq!(
         incident_kinds(&scenario, "durability")[0],
         IncidentKind::UndoneDelete
@@ -402,7 +411,9 @@ fn faults_of_every_kind_can_be_written_down() {
             format!("nemesis.1.name={name}"),
             "expect+={ check = \"linearizable\", verdict = \"holds\" }".to_owned(),
         ];
-        let (_, scenario) = edit::apply("test.toml", base.text, &assignments).unwrap();
+        let scenario = edit::apply(&Protocols::BUILT_IN, "test.toml", base.text, &assignments)
+            .unwrap()
+            .scenario;
         // The search ends at its first candidate, which has all the faults.
         let (small, text) = shrunk_file(&scenario, "linearizable", 5);
         assert!(small.after.faults > 10, "{text}");

@@ -1,6 +1,7 @@
 //! Handles panics in Seedbed itself, by restoring the terminal and printing a short message that
 //! explains how to replay the bug.
 
+use std::borrow::Cow;
 use std::io::{self, Write};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::process::ExitCode;
@@ -12,7 +13,6 @@ use crossterm::event::{DisableBracketedPaste, DisableMouseCapture};
 use crossterm::execute;
 use crossterm::terminal::{LeaveAlternateScreen, disable_raw_mode};
 use seedbed_explain::experiment::Variant;
-use seedbed_model::file::standalone;
 use seedbed_report::{PROGRAM, run_command};
 use seedbed_sim::Instant;
 use seedbed_text::visible;
@@ -29,7 +29,7 @@ static TAKEN: AtomicBool = AtomicBool::new(false);
 
 /// The context to include in a crash message.
 static WATCHED: Mutex<Watched> = Mutex::new(Watched {
-    program: PROGRAM,
+    program: Cow::Borrowed(PROGRAM),
     run: None,
     lab: None,
     keys: Vec::new(),
@@ -46,7 +46,7 @@ const KEYS_MAX: usize = 30;
 
 struct Watched {
     /// The shell command that starts the program.
-    program: &'static str,
+    program: Cow<'static, str>,
     run: Option<(String, u64)>,
     lab: Option<Replay>,
     keys: Vec<Key>,
@@ -60,9 +60,9 @@ pub(crate) enum Replay {
 }
 
 /// Records the start of the commands in a crash message.
-pub(crate) fn watch_program(program: &'static str) {
+pub(crate) fn watch_program(program: &str) {
     if let Ok(mut watched) = WATCHED.lock() {
-        watched.program = program;
+        watched.program = program.to_owned().into();
     }
 }
 
@@ -102,7 +102,7 @@ impl Replay {
                     .prefix("seedbed-")
                     .suffix(".toml")
                     .tempfile()?;
-                let text = standalone(variant.protocols(), variant.text(), variant.scenario());
+                let text = variant.file().standalone_text();
                 file.write_all(text.as_bytes())?;
                 let path = file.keep()?.1.display().to_string();
                 let program = variant.protocols().program();
@@ -205,7 +205,7 @@ fn replay(watched: &Watched) -> String {
     let of_lab = watched.lab.as_ref().and_then(|it| it.command().ok());
     let command = match (of_lab, &watched.run) {
         (Some(command), _) => command,
-        (None, Some((scenario, seed))) => run_command(watched.program, "run", scenario, *seed),
+        (None, Some((scenario, seed))) => run_command(&watched.program, "run", scenario, *seed),
         (None, None) => return String::new(),
     };
     let mut text = format!("This replays the run:\n\n    {command}\n\n");
@@ -257,7 +257,7 @@ pub(crate) mod tests {
 
     fn told(lab: Option<&Lab>) -> String {
         replay(&Watched {
-            program: PROGRAM,
+            program: Cow::Borrowed(PROGRAM),
             run: Some(("my file's.toml".to_owned(), 7)),
             lab: lab.map(|it| Replay::of(it, it.branches.current)),
             keys: vec![Key::Char(' '), Key::Right],

@@ -100,7 +100,7 @@ pub(super) fn requirements(seeds: usize, expected: Vec<String>) -> String {
 }
 
 pub(super) fn validate(exercise: &Exercise) -> Result<(), ScenarioErrors> {
-    let settings = Settings::of(&exercise.given);
+    let settings = Settings::of(&file::Protocols::BUILT_IN, &exercise.given);
     exercise.try_rules(|table| {
         for name in read_rules(table)?.editable {
             let why = match settings.find_field_or_table(&name) {

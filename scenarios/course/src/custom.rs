@@ -85,7 +85,7 @@ impl Files {
     pub fn diagnosis_exercise(&self) -> Option<Result<DiagnosisExercise, LoadError>> {
         let rules = self.get("rules.toml")?;
         let has_causes = |table: file::reader::Table<'_>| Some(table.has("cause"));
-        let has_causes = file::parse_with(rules.file, rules.text, "the rules", has_causes).ok()?;
+        let has_causes = file::read_toml(rules.file, rules.text, "the rules", has_causes).ok()?;
         has_causes.then(|| {
             let exercise = self.with_scenario(Kind::Predict, "solution.toml")?;
             diagnose::validate(&exercise)?;
@@ -187,7 +187,7 @@ fn kind_of(rules: Answer<'_>) -> Result<Kind, LoadError> {
         ("editable", Kind::Configure),
         ("bug", Kind::Find),
     ];
-    Ok(file::parse_with(
+    Ok(file::read_toml(
         rules.file,
         rules.text,
         "the rules",

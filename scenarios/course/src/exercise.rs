@@ -269,7 +269,7 @@ impl Exercise {
         &self,
         read: impl FnOnce(&Table<'_>) -> Option<T>,
     ) -> Result<T, ScenarioErrors> {
-        file::parse_with(&self.rules_file, &self.rules, "the rules", |table| {
+        file::read_toml(&self.rules_file, &self.rules, "the rules", |table| {
             let rules = read(&table);
             table.finish();
             rules

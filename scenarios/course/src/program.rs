@@ -85,7 +85,7 @@ impl ProgramExercise {
     /// Returns an error if the answer is invalid.
     pub fn command(answer: Answer<'_>) -> Result<Vec<String>, ScenarioErrors> {
         const SHAPE: &str = "a program and its arguments, such as [\"python3\", \"main.py\"]";
-        file::parse_with(answer.file, answer.text, "the answer", |table| {
+        file::read_toml(answer.file, answer.text, "the answer", |table| {
             let command = table.required("command", SHAPE)?;
             table.finish();
             let words = command.items("strings", 100)?;
@@ -99,7 +99,7 @@ impl ProgramExercise {
     }
 
     /// Grades the program behind `records`, and calls `progress` before each run.
-    pub fn grade(&self, records: &'static Records, progress: &dyn Fn(RunCount)) -> Grade {
+    pub fn grade(&self, records: &Records, progress: &dyn Fn(RunCount)) -> Grade {
         let protocols = Protocols::BUILT_IN.with_records(records);
         let scenario = file::parse_among(protocols, &self.0.slug, &self.0.given);
         let scenario = scenario.expect("the scenario is valid");

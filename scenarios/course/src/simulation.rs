@@ -2,6 +2,7 @@
 //! the graded run.
 
 use seedbed_model::families::bugs::Bug;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::Scenario;
 use seedbed_model::file::settings::{self, Settings};
 use seedbed_session::{Keep, Session};
@@ -159,7 +160,7 @@ impl FinishedRun {
 /// Applies changes to the text of a scenario. Each change has the form `setting = value` and comes
 /// from the course's own files.
 pub(super) fn with_settings<'a>(text: &str, changes: impl Iterator<Item = &'a str>) -> String {
-    let known = Settings::of(text);
+    let known = Settings::of(&Protocols::BUILT_IN, text);
     changes.fold(text.to_owned(), |text, change| {
         let (name, value) = change
             .split_once('=')

@@ -77,7 +77,7 @@ pub(super) fn with_key(exercise: &Exercise, key: u64) -> Exercise {
         ..exercise.clone()
     };
     let read_all = |rules: Table<'_>| Some(read(&rules));
-    let varied = file::parse_with(&exercise.rules_file, &exercise.rules, "the rules", read_all);
+    let varied = file::read_toml(&exercise.rules_file, &exercise.rules, "the rules", read_all);
     let varied = varied.expect("the rules were validated");
     let number = |it: &Varied| {
         let count = (it.to - it.from) / it.step + 1;

@@ -6,9 +6,9 @@
 
 use std::fmt;
 
-use seedbed_catalog::FILES;
+use seedbed_catalog::{FILES, LESSONS};
 
-use crate::file::{self, Scenario};
+use crate::file::{self, Presentation, Scenario};
 
 /// A scenario in the catalog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,6 +93,31 @@ impl Entry {
             Ok(scenario) => scenario,
             Err(errors) => panic!("a scenario of the catalog is wrong:\n{errors}"),
         }
+    }
+
+    /// Returns the presentation with its lesson, without reading the scenario.
+    pub fn presentation(&self) -> Presentation {
+        self.add_lesson(Presentation::read("", self.text, false).unwrap_or_default())
+    }
+
+    /// Adds the lesson that is kept beside the scenario to the presentation in its file.
+    pub(crate) fn add_lesson(&self, own: Presentation) -> Presentation {
+        let mut lessons = FILES.iter().zip(LESSONS);
+        let (_, (_, lesson)) = lessons
+            .find(|((name, _), _)| *name == self.name)
+            .expect("it is in the catalog");
+        own.with_lesson("", lesson)
+            .expect("the catalog's lessons are valid")
+    }
+
+    /// Returns whether the file gives this title, without parsing the rest of it.
+    pub(crate) fn has_title(&self, title: &str) -> bool {
+        let line = self
+            .text
+            .lines()
+            .find_map(|line| line.strip_prefix("title = "));
+        line.and_then(|value| value.parse::<toml_edit::Value>().ok())
+            .is_some_and(|value| value.as_str() == Some(title))
     }
 }
 

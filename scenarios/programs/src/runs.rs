@@ -13,12 +13,13 @@ use crate::{Input, Output, Program, Record};
 ///
 /// Runs with the same seed share a record while any of them exists, so a branch repeats no work.
 /// The record and its processes end with the last of those runs.
-#[derive(Debug)]
+/// Clones share their records.
+#[derive(Clone, Debug)]
 pub struct Records(Source);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Source {
-    Program(Arc<dyn Program>, Mutex<SortedMap<u64, Weak<Record>>>),
+    Program(Arc<dyn Program>, Arc<Mutex<SortedMap<u64, Weak<Record>>>>),
     Isolated(Arc<dyn Program>),
     Saved(Arc<Record>),
 }
@@ -46,7 +47,7 @@ impl Records {
 
     /// Returns records that run `program`.
     pub fn running(program: Arc<dyn Program>) -> Self {
-        Self(Source::Program(program, Mutex::default()))
+        Self(Source::Program(program, Arc::default()))
     }
 
     /// Returns records that run `program` afresh in every run, even with the same seed.

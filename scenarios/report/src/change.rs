@@ -52,7 +52,7 @@ impl ChangedRun {
                 .collect()
         };
         let checked_before = original.verdicts.iter().filter(|it| it.outcome().is_some());
-        let replay = run_command(report.program, "explore", &report.scenario, report.seed);
+        let replay = run_command(&report.program, "explore", &report.scenario, report.seed);
         Self {
             settings: settings.to_vec(),
             cured: guarantees(Some(false), true),

@@ -181,7 +181,7 @@ pub struct Report {
     pub generated_values: GeneratedValues,
     /// The first part of the replay command. By default, it starts the program that defines the
     /// scenario's protocol.
-    pub program: &'static str,
+    pub program: String,
     /// The way in which an outside program ran, if the scenario has one.
     pub execution: Option<Execution>,
 }
@@ -274,7 +274,7 @@ impl Report {
             staleness: measures::staleness(history),
             availability: measures::availability(history),
             worst_outage: OutageReport::worst(history),
-            program: PROGRAM,
+            program: PROGRAM.to_owned(),
             ..Self::default()
         }
     }

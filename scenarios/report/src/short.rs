@@ -52,7 +52,7 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
         }
         // The command is not wrapped, so that it can be pasted.
         let replay = change.map_or_else(
-            || run_command(report.program, "explore", &report.scenario, report.seed),
+            || run_command(&report.program, "explore", &report.scenario, report.seed),
             |change| change.replay.clone(),
         );
         out.line(&format!("{}{replay}", label("replay")));

@@ -5,17 +5,15 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use seedbed_explain::search::Finding;
-use seedbed_model::file::{self, Protocols, Scenario};
-use seedbed_sim::Seed;
+use seedbed_model::file::{Protocols, ScenarioFile};
 use seedbed_text::encoding;
 
-/// Returns the scenario in a file, and its seed.
-pub(crate) fn read(path: &Path, protocols: Protocols) -> Result<(Scenario, Seed), String> {
+/// Reads a scenario file.
+pub(crate) fn read(path: &Path, protocols: Protocols) -> Result<ScenarioFile, String> {
     let name = path.display().to_string();
     let bytes = fs::read(path).map_err(|error| cannot("read", path, &error))?;
     let text = encoding::decode(&name, &bytes).map_err(|error| error.to_string())?;
-    let scenario = file::parse_among(protocols, &name, &text).map_err(|error| error.to_string())?;
-    Ok((scenario, file::seed_of(&text)))
+    ScenarioFile::read(protocols, &name, &text).map_err(|error| error.to_string())
 }
 
 /// Returns the saved failures of a scenario file, in the order of their names.

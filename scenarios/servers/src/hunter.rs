@@ -24,7 +24,7 @@ const REPLAYS: u64 = 20;
 pub(crate) struct Hunter<'a> {
     options: &'a ServerHunt,
     name: String,
-    records: &'static Records,
+    records: Records,
     protocols: Protocols,
     scenario: Scenario,
     hunt: Hunt,
@@ -41,10 +41,9 @@ impl<'a> Hunter<'a> {
         );
         let program = program
             .map_err(|problem| format!("{name} was not tested, because its servers {problem}"))?;
-        // `Protocols` holds static references. The nodes' folder is still removed when the process ends.
-        let records = Box::leak(Box::new(Records::running(program)));
-        let protocols = Protocols::BUILT_IN.with_records(records);
-        let (scenario, _) = files::read(&options.file, protocols)?;
+        let records = Records::running(program);
+        let protocols = Protocols::BUILT_IN.with_records(&records);
+        let scenario = files::read(&options.file, protocols.clone())?.scenario;
         check_programs(&scenario, &options.servers).map_err(|why| format!("{name} {why}"))?;
         let mut hunt = Hunt::new(&scenario);
         for &hazard in &options.hazards {
@@ -73,7 +72,8 @@ impl<'a> Hunter<'a> {
     }
 
     fn replay(&self, path: &Path) -> Result<(), String> {
-        let (mut saved, own_seed) = files::read(path, self.protocols)?;
+        let file = files::read(path, self.protocols.clone())?;
+        let (mut saved, own_seed) = (file.scenario, file.seed);
         // A fix may have changed a command, and the saved one would then test another configuration.
         // The saved steps stay, because they are part of the failure.
         (saved.cluster.protocol).copy_servers_from(&self.scenario.cluster.protocol);
@@ -157,7 +157,7 @@ impl<'a> Hunter<'a> {
         }
         let cache = RecordCache::default();
         let open = |candidate, candidate_seed, keep| {
-            cache.keep(Some(self.records), seed.0);
+            cache.keep(Some(&self.records), seed.0);
             seedbed_session::open(name, candidate, candidate_seed, keep)
         };
         let lab = Lab::new(&open, &OneByOne)

@@ -244,6 +244,7 @@ pub fn describe_faults(scenario: &Scenario, faults: &[Fault]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use seedbed_hosts::Nodes;
+    use seedbed_model::file::Protocols;
     use seedbed_model::file::{self, edit};
 
     use super::reconfigured_nodes;
@@ -269,7 +270,14 @@ mod tests {
             ("stores.db.idempotency_keys=1s", "db-1 db-2"),
             ("consumers.shipping.max_deliveries=5", "orders"),
         ] {
-            let (_, new) = edit::apply("t.toml", EXAMPLE, &[assignment.to_owned()]).unwrap();
+            let new = edit::apply(
+                &Protocols::BUILT_IN,
+                "t.toml",
+                EXAMPLE,
+                &[assignment.to_owned()],
+            )
+            .unwrap()
+            .scenario;
             assert_eq!(
                 old.cluster
                     .protocol

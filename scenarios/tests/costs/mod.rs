@@ -2,6 +2,7 @@
 //! with the settings.
 
 use crate::runs::{changed, holds, run, text};
+use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_report::Report;
 use seedbed_test_size::size;
@@ -22,8 +23,14 @@ fn measured(report: &Report, node: &str, measure: &str) -> f64 {
 /// Runs a scenario at seed 1. In a small run, its load ends after `operations`.
 fn run_up_to(text: &str, operations: u32) -> Report {
     let limit = format!("load.1.operations={operations}");
-    let (text, _) = edit::apply("catalog.toml", text, &size(vec![limit], vec![]))
-        .unwrap_or_else(|error| panic!("{error}"));
+    let text = edit::apply(
+        &Protocols::BUILT_IN,
+        "catalog.toml",
+        text,
+        &size(vec![limit], vec![]),
+    )
+    .unwrap_or_else(|error| panic!("{error}"))
+    .text;
     run(&text, 1)
 }
 

@@ -6,6 +6,7 @@ use std::ops::Range;
 use seedbed_explain::experiment::{Change, MessageAction, compare, operation_examples};
 use seedbed_explain::search::why;
 use seedbed_model::catalog::CATALOG;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_model::nemesis::all_kinds;
 use seedbed_sim::{Seed, Span, Stream};
@@ -103,7 +104,7 @@ fn check_case(case: u64) -> bool {
 fn draw_change(branch: &Branch, random: &mut Stream) -> Option<Change> {
     let (view, scenario) = (branch.view(), branch.variant.scenario());
     let assignment = |random: &mut Stream| {
-        let settings = edit::options(branch.variant.text());
+        let settings = edit::options(&Protocols::BUILT_IN, branch.variant.text());
         let setting = random.pick(&settings)?;
         Some(vec![format!(
             "{}={}",

@@ -1,6 +1,7 @@
 //! Placement, rebalancing, routing and queries, as measured in runs, and the errors for wrong files.
 
 use seedbed_model::catalog;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_partitioning::Planted;
 use seedbed_test_size as size;
@@ -119,7 +120,12 @@ fn wrong_settings_are_refused_with_the_reason() {
         (&query("select"), "`scan FROM TO`"),
     ];
     for (assignment, reason) in cases {
-        let error = edit::apply("test.toml", CLUSTER, &[assignment.to_owned()]);
+        let error = edit::apply(
+            &Protocols::BUILT_IN,
+            "test.toml",
+            CLUSTER,
+            &[assignment.to_owned()],
+        );
         let error = error.expect_err(assignment).to_string();
         assert!(error.contains(reason), "{error}");
     }

@@ -1,5 +1,6 @@
 //! Runs the book's reconstructions of public post-mortems.
 
+use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_test_size as size;
 use seedbed_tests::runs::parse;
@@ -13,7 +14,14 @@ fn each_outage_occurs_and_its_first_remedy_prevents_it() {
     for name in ["knight-capital", "twilio-billing", "dynamodb-metadata"] {
         let text = read(&format!("book/src/dataflow/outages/{name}.toml"));
         let scenario = parse(&text);
-        let (cured, _) = edit::apply(name, &text, &scenario.suggestions[0].set).unwrap();
+        let cured = edit::apply(
+            &Protocols::BUILT_IN,
+            name,
+            &text,
+            &scenario.suggestions[0].set,
+        )
+        .unwrap()
+        .text;
         for seed in 1..=size::cases(3) {
             let report = run(&text, seed).report();
             assert!(report.expectations_hold(), "{}", report.to_text());

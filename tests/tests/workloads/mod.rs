@@ -57,7 +57,7 @@ client_timeout = "300ms"
 }
 
 fn protocols(records: Records) -> Protocols {
-    Protocols::BUILT_IN.with_records(Box::leak(Box::new(records)))
+    Protocols::BUILT_IN.with_records(&records)
 }
 
 fn scenario(fake: &Fake, text: &str) -> Scenario {
@@ -285,9 +285,7 @@ fn topologies_link_the_expected_neighbours() {
 
 /// Returns the saved record of a run, and its digest.
 fn recorded(text: &str) -> (String, String) {
-    let records = Box::leak(Box::new(Records::running(Arc::new(Fake::new(
-        Design::Central,
-    )))));
+    let records = &Records::running(Arc::new(Fake::new(Design::Central)));
     let record = records.for_seed(1);
     let scenario = file::parse_among(Protocols::BUILT_IN.with_records(records), "", text).unwrap();
     let digest = run(&scenario, 1).digest;
@@ -314,7 +312,9 @@ fn a_saved_record_repeats_its_run_and_no_other() {
 fn branches_keep_the_program_and_its_processes_end_with_the_last_run() {
     let fake = Fake::new(Design::Central);
     let protocols = protocols(Records::running(Arc::new(fake.clone())));
-    let variant = Variant::parse_among(protocols, "test.toml", &text("lin-kv", "")).unwrap();
+    let variant = Variant::new(
+        file::ScenarioFile::read(protocols, "test.toml", &text("lin-kv", "")).unwrap(),
+    );
     let mut run = variant.open(Seed(1), Keep::Everything);
     run.run_until(Instant::from_millis(500));
     assert!(run.trace().any(|it| it.text.contains("write_ok")));
@@ -343,7 +343,7 @@ fn many_runs_of_one_seed_do_not_keep_restarting_each_others_nodes() {
             "\"datagram\"",
             &format!("\"datagram\", delay = \"{delay}ms\""),
         );
-        let scenario = file::parse_among(protocols, "", &text).unwrap();
+        let scenario = file::parse_among(protocols.clone(), "", &text).unwrap();
         session::open("", scenario, Seed(1), Keep::Digest)
     }));
     while runs.iter_mut().map(|it| it.step()).filter(|it| *it).count() > 0 {}

@@ -8,7 +8,7 @@ use std::num::NonZeroUsize;
 use std::str::FromStr;
 
 use clap::{Arg, Args, ValueEnum};
-use seedbed_model::file;
+use seedbed_model::file::ScenarioFile;
 use seedbed_report::{Conclusion, WIDTH_MIN};
 
 use super::exit::Exit;
@@ -36,9 +36,9 @@ impl SeedArgs {
         self.given.unwrap_or(1)
     }
 
-    /// Returns the seed that was given, or else that of the scenario file `text`.
-    pub(super) fn or_of_file(self, text: &str) -> u64 {
-        self.given.unwrap_or_else(|| file::seed_of(text).0)
+    /// Returns the seed that was given, or else that of `file`.
+    pub(super) fn or_of_file(self, file: &ScenarioFile) -> u64 {
+        self.given.unwrap_or(file.seed.0)
     }
 }
 

@@ -67,17 +67,9 @@ pub(super) fn compare(env: &Environment, options: &Options) -> anyhow::Result<Ex
         );
     }
     let svg = PictureFile::new(options.svg.as_deref(), options.force)?;
-    let source = env.find(&options.scenario.name)?;
-    let name = source.name();
-    let text = env.read(&source)?.0;
-    let designs = compare::designs_among(
-        env.protocols_for(&source),
-        &name,
-        &text,
-        &options.settings.set,
-    )
-    .map_err(told)?;
-    let comparison = run(&name, &designs, seeds, options.jobs)?;
+    let file = env.read(&env.find(&options.scenario.name)?)?;
+    let designs = compare::designs(&file, &options.settings.set).map_err(told)?;
+    let comparison = run(&file.name, &designs, seeds, options.jobs)?;
     if let Some(file) = svg {
         file.write(&comparison.to_picture())?;
     }
@@ -119,7 +111,7 @@ pub(super) fn changed(
     settings: &[Setting],
 ) -> anyhow::Result<String> {
     let text = source.text()?;
-    let design = compare::changed_among(env.protocols_for(source), &source.name(), &text, settings)
+    let design = compare::changed(&env.protocols_for(source), &source.name(), &text, settings)
         .map_err(|error| {
             env.apply(source, &text, &[])
                 .err()

@@ -194,9 +194,8 @@ pub(super) fn by_name(path: Option<&Path>) -> ImageFormat {
 
 /// Opens a run, and returns it with a title for its pictures.
 fn open(env: &Environment, run: &RunArgs, keep: Keep) -> anyhow::Result<(Session, String)> {
-    let source = env.find(&run.scenario.name)?;
-    let (name, (text, scenario)) = (source.name(), env.read(&source)?);
-    let seed = run.seed.or_of_file(&text);
+    let file = env.read(&env.find(&run.scenario.name)?)?;
+    let (seed, name, scenario) = (run.seed.or_of_file(&file), file.name, file.scenario);
     crash::watch(&name, seed);
     let session = session::open(&name, scenario, Seed(seed), keep);
     Ok((session, format!("{name}, seed {seed}")))

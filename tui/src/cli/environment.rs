@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::OnceLock;
 
-use seedbed_model::file::{self, Protocols, Scenario};
+use seedbed_model::file::{self, Protocols, ScenarioFile, edit};
 use seedbed_programs::Records;
 use seedbed_report::shell_word;
 
@@ -18,7 +18,7 @@ pub(super) struct Environment {
     /// The command, if it runs a scenario.
     pub(super) invocation: Option<Invocation>,
     /// The outside program or its record, and the protocols that include it.
-    supply: OnceLock<(&'static Records, Protocols)>,
+    supply: OnceLock<(Records, Protocols)>,
 }
 
 impl From<Protocols> for Environment {
@@ -38,38 +38,33 @@ impl Default for Environment {
     }
 }
 
-/// Keeps a value until the process ends.
-///
-/// The public types `Protocols` and `course::Exercise` hold static references, and released code
-/// depends on that. Use this only to fill them, with the inputs of a command.
-pub(super) fn keep<T>(value: T) -> &'static T {
-    Box::leak(Box::new(value))
-}
-
 impl Environment {
-    pub(super) fn protocols(&self) -> Protocols {
-        self.supply.get().map_or(self.base, |it| it.1)
+    pub(super) fn protocols(&self) -> &Protocols {
+        self.supply
+            .get()
+            .map_or(&self.base, |(_, protocols)| protocols)
     }
 
     /// Returns the start of printed commands, with the options that name any outside program.
-    pub(super) fn program(&self) -> &'static str {
+    pub(super) fn program(&self) -> &str {
         self.protocols().program()
     }
 
-    pub(super) fn records(&self) -> Option<&'static Records> {
-        self.supply.get().map(|it| it.0)
+    pub(super) fn records(&self) -> Option<&Records> {
+        self.supply.get().map(|(records, _)| records)
     }
 
     /// Gives all scenarios an outside program or a record. `words` select it on a command line.
     pub(super) fn install(&self, records: Records, words: &[String]) {
         let words = words.iter().map(|it| format!(" {}", shell_word(it)));
-        let (records, program) = keep((
-            records,
-            self.program().to_owned() + &String::from_iter(words),
-        ));
-        let protocols = self.base.with_records(records).with_program(program);
+        let program = self.program().to_owned() + &String::from_iter(words);
+        let protocols = self
+            .base
+            .clone()
+            .with_records(&records)
+            .with_program(&program);
         (self.supply.set((records, protocols))).expect("a command has one outside program");
-        crash::watch_program(program);
+        crash::watch_program(&program);
     }
 
     /// See [`Source::find`].
@@ -82,12 +77,12 @@ impl Environment {
     pub(super) fn protocols_for(&self, source: &Source) -> Protocols {
         match source {
             Source::Catalog(_) => Protocols::BUILT_IN.with_program(self.program()),
-            Source::File(path) => protocols_beside(self.protocols(), path),
+            Source::File(path) => protocols_beside(self.protocols().clone(), path),
         }
     }
 
-    /// Returns the text of a source and its scenario. The source is read only once.
-    pub(super) fn read(&self, source: &Source) -> anyhow::Result<(String, Scenario)> {
+    /// Reads and parses a source.
+    pub(super) fn read(&self, source: &Source) -> anyhow::Result<ScenarioFile> {
         self.read_changed(source, &[])
     }
 
@@ -96,7 +91,7 @@ impl Environment {
         &self,
         source: &Source,
         settings: &[String],
-    ) -> anyhow::Result<(String, Scenario)> {
+    ) -> anyhow::Result<ScenarioFile> {
         self.apply(source, &source.text()?, settings)
     }
 
@@ -106,20 +101,17 @@ impl Environment {
         source: &Source,
         text: &str,
         settings: &[String],
-    ) -> anyhow::Result<(String, Scenario)> {
-        let parse = || -> anyhow::Result<_> {
-            let (protocols, name) = (self.protocols_for(source), source.name());
-            Ok(match settings {
-                [] => (text.to_owned(), file::parse_among(protocols, &name, text)?),
-                _ => file::edit::apply_among(protocols, &name, text, settings)?,
-            })
+    ) -> anyhow::Result<ScenarioFile> {
+        let name = source.name();
+        let own = || ScenarioFile::read(self.protocols_for(source), &name, text);
+        let parse = || match settings {
+            [] => anyhow::Ok(own()?),
+            // An error that the settings do not repair is shown in the user's own file.
+            _ => edit::apply(&self.protocols_for(source), &name, text, settings)
+                .map_err(|error| own().err().map_or_else(|| error.into(), Into::into)),
         };
-        // An error that the settings do not repair is shown in the user's own file.
-        let parsed = parse().map_err(|error| {
-            let own = file::parse_among(self.protocols_for(source), &source.name(), text);
-            own.err().map_or(error, Into::into)
-        })?;
-        if provide_for(self, source, &parsed.1)? {
+        let parsed = parse()?;
+        if provide_for(self, source, &parsed.scenario)? {
             return parse();
         }
         Ok(parsed)
@@ -131,13 +123,12 @@ impl Environment {
 /// # Errors
 /// Returns the errors of a scenario that refers to files. Any other error is left to the caller.
 pub(super) fn standalone(path: &Path, text: String) -> anyhow::Result<String> {
-    let parse = |protocols| file::parse_among(protocols, &path.display().to_string(), &text);
+    let parse = |protocols| ScenarioFile::read(protocols, &path.display().to_string(), &text);
     let Err(without_files) = parse(Protocols::BUILT_IN) else {
         return Ok(text);
     };
-    let protocols = protocols_beside(Protocols::BUILT_IN, path);
-    match parse(protocols) {
-        Ok(scenario) => Ok(file::standalone(protocols, &text, &scenario)),
+    match parse(protocols_beside(Protocols::BUILT_IN, path)) {
+        Ok(file) => Ok(file.standalone_text()),
         Err(errors) if errors == without_files => Ok(text),
         Err(errors) => Err(errors.into()),
     }
@@ -145,8 +136,7 @@ pub(super) fn standalone(path: &Path, text: String) -> anyhow::Result<String> {
 
 /// Returns the protocols for the scenario file at `path`, which can refer to the files beside it.
 fn protocols_beside(protocols: Protocols, path: &Path) -> Protocols {
-    let folder = path.parent().unwrap_or(path).display().to_string();
-    protocols.with_folder(keep(folder).as_str(), read_unquoted)
+    protocols.with_folder(path.parent().unwrap_or(path), read_unquoted)
 }
 
 /// Reads a file if it exists. An error quotes none of its contents.

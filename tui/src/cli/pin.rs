@@ -22,13 +22,13 @@ pub(super) fn pin(env: &Environment, source: &Source, seed: SeedArgs) -> anyhow:
     if !path.is_file() {
         bail!("--pin changes a file, and {name} is none");
     }
-    let (text, scenario) = env.read(source)?;
-    let seed = seed.or_of_file(&text);
+    let variant = Variant::new(env.read(source)?);
+    let (text, scenario) = (variant.text(), variant.scenario());
+    let seed = seed.or_of_file(variant.file());
     crash::watch(&name, seed);
-    if finding::is_irregular(&scenario, seed) {
+    if finding::is_irregular(scenario, seed) {
         bail!("a run that does not repeat cannot be pinned");
     }
-    let variant = Variant::parse_among(env.protocols_for(source), &name, &text)?;
     let mut run = variant.open(Seed(seed), Keep::Digest);
     run.run_to_end();
     let pinned = match variant.pinned(&run) {

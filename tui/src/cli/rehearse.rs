@@ -13,7 +13,7 @@ use seedbed_profiles::Profile;
 use seedbed_report::shell_word;
 use seedbed_sim::Span;
 use seedbed_tools::compare::SEEDS_MAX;
-use seedbed_tools::rehearsal::{self, Members, Rehearsal, RehearsalError};
+use seedbed_tools::rehearsal::{self, Members, Rehearsal};
 
 use super::arguments::{Format, JobsArgs, SettingArgs, described};
 use super::environment::read_unquoted;
@@ -137,7 +137,7 @@ fn prepare(env: &Environment, options: &Options) -> anyhow::Result<Rehearsal> {
     let (source, text) = match &options.files[..] {
         [only] if is_scenario(only) && options.like.is_none() => {
             let source = env.find(only)?;
-            let text = env.read(&source)?.0;
+            let text = env.read(&source)?.text;
             (source, text)
         }
         files if files.iter().any(is_scenario) => {
@@ -187,14 +187,14 @@ fn prepare(env: &Environment, options: &Options) -> anyhow::Result<Rehearsal> {
             .chain(ignored)
             .chain(options.settings.set.iter().cloned()),
     );
-    let (protocols, name) = (env.protocols_for(&source), source.name());
-    let (text, _) = edit::apply_among(protocols, &name, &text, &settings)?;
+    let file = edit::apply(
+        &env.protocols_for(&source),
+        &source.name(),
+        &text,
+        &settings,
+    )?;
     let pause = Span::from_micros(1_000_000 / options.rate.unwrap_or(10));
-    let rehearsal = Rehearsal::new(protocols, &name, &text, pause, lasts);
-    (rehearsal.map(|it| it.with_members(members))).map_err(|error| match error {
-        RehearsalError::Invalid(errors) => errors.into(),
-        other => other.into(),
-    })
+    Ok(Rehearsal::new(&file, pause, lasts)?.with_members(members))
 }
 
 /// Opens a scenario from a temporary file, which stays so that the lab's replay commands work.

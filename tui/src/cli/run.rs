@@ -78,8 +78,8 @@ pub(super) fn run(env: &Environment, options: &Options) -> anyhow::Result<Exit> 
         &env.find(&scenario.name)?,
         options.settings.set.clone(),
     )?;
-    let seed = seed.or_of_file(&source.text);
-    crash::watch(&source.name, seed);
+    let seed = seed.or_of_file(&source.file);
+    crash::watch(&source.file.name, seed);
     if options.check_determinism && !is_the_same_twice(&source, seed)? {
         return Ok(Exit::NotAsExpected);
     }
@@ -87,7 +87,12 @@ pub(super) fn run(env: &Environment, options: &Options) -> anyhow::Result<Exit> 
         Some(_) => Keep::Everything,
         None => Keep::Digest,
     };
-    let mut session = session::open(&source.name, source.scenario.clone(), Seed(seed), keep);
+    let mut session = session::open(
+        &source.file.name,
+        source.file.scenario.clone(),
+        Seed(seed),
+        keep,
+    );
     session.record_sections();
     session.run_to_end();
     let report = session.report();
@@ -102,13 +107,20 @@ pub(super) fn run(env: &Environment, options: &Options) -> anyhow::Result<Exit> 
                 .try_for_each(|line| writeln!(out, "{line}"))
         })?;
     }
-    source.print(&session, report, options)
+    source.print(env, &session, report, options)
 }
 
 /// Runs a scenario twice and returns whether the runs match. Prints the difference if they do not.
 fn is_the_same_twice(source: &Configured, seed: u64) -> anyhow::Result<bool> {
-    let scenario = &source.scenario;
-    let open = || session::open(&source.name, scenario.clone(), Seed(seed), Keep::Digest);
+    let scenario = &source.file.scenario;
+    let open = || {
+        session::open(
+            &source.file.name,
+            scenario.clone(),
+            Seed(seed),
+            Keep::Digest,
+        )
+    };
     match determinism::check(open(), open()) {
         Ok(_) => Ok(!finding::is_irregular(scenario, seed)),
         Err(difference) => {

@@ -1,11 +1,10 @@
 //! The `seedbed run --set` option, which runs a scenario with changed settings and reports what the
 //! change fixed or broke.
 
-use seedbed_explain::lesson::{Effects, Figures, Presentation};
+use seedbed_explain::lesson::{Effects, Figures};
 use seedbed_explain::search::why;
 use seedbed_explain::sweep::Settings;
-use seedbed_model::file::{self, Scenario};
-use seedbed_programs::Records;
+use seedbed_model::file::ScenarioFile;
 use seedbed_report::{ChangedRun, Report};
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
@@ -20,18 +19,10 @@ use seedbed_lab::text::explore_command_for;
 
 /// A scenario with the command-line settings applied.
 pub(super) struct Configured {
-    pub(super) name: String,
-    pub(super) text: String,
-    pub(super) scenario: Scenario,
-    /// The unchanged scenario, or `None` if no settings were given.
-    original: Option<Scenario>,
+    pub(super) file: ScenarioFile,
+    /// The unchanged file, or `None` if no settings were given.
+    original: Option<ScenarioFile>,
     settings: Vec<String>,
-    /// The subject of the unchanged scenario's lesson.
-    subject: Vec<String>,
-    /// Warnings about settings, in the file or on the command line, that have no effect.
-    warnings: Vec<String>,
-    program: &'static str,
-    records: Option<&'static Records>,
 }
 
 impl Configured {
@@ -42,20 +33,13 @@ impl Configured {
         source: &Source,
         settings: Vec<String>,
     ) -> anyhow::Result<Self> {
-        let (name, unchanged) = (source.name(), source.text()?);
-        let (text, scenario) = env.apply(source, &unchanged, &settings)?;
+        let unchanged = source.text()?;
+        let file = env.apply(source, &unchanged, &settings)?;
         // If the settings repair the file, there is no original run to compare with.
         let original = (!settings.is_empty()).then(|| env.apply(source, &unchanged, &[]).ok());
-        let original = original.flatten().map(|it| it.1);
         Ok(Self {
-            program: env.program(),
-            records: env.records(),
-            warnings: file::warnings(&text, &scenario),
-            subject: Presentation::of(&unchanged).subject,
-            name,
-            text,
-            scenario,
-            original,
+            file,
+            original: original.flatten(),
             settings,
         })
     }
@@ -64,6 +48,7 @@ impl Configured {
     /// runs the original scenario for comparison.
     pub(super) fn print(
         &self,
+        env: &Environment,
         finished: &Session,
         mut report: Report,
         options: &run::Options,
@@ -72,39 +57,46 @@ impl Configured {
         let seed = report.seed;
         let open = || {
             session::open(
-                &self.name,
-                self.scenario.clone(),
+                &self.file.name,
+                self.file.scenario.clone(),
                 Seed(seed),
                 Keep::Everything,
             )
         };
-        report.program = self.program;
-        if let Some(records) = self.records {
+        env.program().clone_into(&mut report.program);
+        if let Some(records) = env.records() {
             program::check_repetition(&mut report, &records.for_seed(seed));
         }
-        let lab = explore_command_for(report.program, &self.name, &self.settings, seed, None);
+        let lab = explore_command_for(&report.program, &self.file.name, &self.settings, seed, None);
         let has_violation = report.verdicts.iter().any(|it| it.is_violated());
-        if has_violation && finding::is_irregular(&self.scenario, seed) {
+        if has_violation && finding::is_irregular(&self.file.scenario, seed) {
             report.cause = vec![finding::UNEXPLAINED.to_owned()];
         } else {
-            why::explain_file(&mut report, &self.scenario, Some(&self.text), &open, &lab);
+            why::explain_file(
+                &mut report,
+                &self.file.scenario,
+                Some(&self.file.text),
+                &open,
+                &lab,
+            );
         }
         if let Some(backtrace) = finished.evidence().backtrace() {
             output::tell(&format!("The node's backtrace:\n{backtrace}"));
         }
         let warnings = &mut report.warnings;
-        warnings.splice(..0, self.warnings.iter().cloned());
+        warnings.splice(..0, self.file.warnings());
         let width = layout.width.unwrap_or_else(output::width);
-        Settings::of(&self.name, &self.scenario, &self.settings).apply_to(&mut report);
+        Settings::of(&self.file.name, &self.file.scenario, &self.settings).apply_to(&mut report);
         let exit = options
             .strict
             .apply(report.status().into(), report.conclusion());
         let text = if let Some(original) = &self.original {
+            let (subject, original) = (original.presentation().subject, &original.scenario);
             let mut unchanged =
-                session::open(&self.name, original.clone(), Seed(seed), Keep::Digest);
+                session::open(&self.file.name, original.clone(), Seed(seed), Keep::Digest);
             unchanged.run_to_end();
-            let before = Figures::with_subject(&unchanged, &self.subject, original, original);
-            let after = Figures::with_subject(finished, &self.subject, original, &self.scenario);
+            let before = Figures::with_subject(&unchanged, &subject, original, original);
+            let after = Figures::with_subject(finished, &subject, original, &self.file.scenario);
             let run = ChangedRun::new(&unchanged.outcome(), report, &self.settings);
             let run = Effects::between(&before, &after).add_to(run);
             match format {

@@ -1,7 +1,7 @@
 //! The `seedbed show` command, which prints a scenario's file.
 
 use clap::Args;
-use seedbed_model::file;
+use seedbed_model::file::ScenarioFile;
 use seedbed_tools::compare::Setting;
 
 use super::arguments::{ScenarioArgs, SettingArgs};
@@ -33,9 +33,7 @@ pub(super) fn show(env: &Environment, options: &Options) -> anyhow::Result<Exit>
         settings => compare::changed(env, &source, settings)?,
     };
     if options.plain {
-        let protocols = env.protocols_for(&source);
-        let scenario = file::parse_among(protocols, &source.name(), &text)?;
-        text = file::write_plain(protocols, &text, &scenario);
+        text = ScenarioFile::read(env.protocols_for(&source), &source.name(), &text)?.plain_text();
     }
     print_file(&text)?;
     Ok(Exit::Done)

@@ -76,9 +76,9 @@ pub(super) struct ShrinkArgs {
 
 pub(super) fn shrink(env: &Environment, options: &Options) -> anyhow::Result<Exit> {
     let out = OutputFile::if_named(options.out.as_deref(), options.force)?;
-    let source = env.find(&options.run.scenario.name)?;
-    let (name, (text, scenario)) = (source.name(), env.read(&source)?);
-    let seed = options.run.seed.or_of_file(&text);
+    let file = env.read(&env.find(&options.run.scenario.name)?)?;
+    let seed = options.run.seed.or_of_file(&file);
+    let (name, text, scenario) = (file.name, file.text, file.scenario);
     crash::watch(&name, seed);
     if finding::is_irregular(&scenario, seed) {
         bail!("a run that does not repeat cannot be shrunk");
@@ -183,7 +183,7 @@ pub(super) fn search(
     let shrunk = shrink::shrink(name, scenario, Seed(seed), keep.map(String::as_str), &lab);
     onlooker.bar.finish_and_clear();
     Ok(shrunk.map(|mut shrunk| {
-        shrunk.program = env.program();
+        env.program().clone_into(&mut shrunk.program);
         shrunk
     }))
 }

@@ -84,13 +84,13 @@ fn suggestion(argument: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use seedbed_model::file::Scenario;
+    use seedbed_model::file::ScenarioFile;
     use seedbed_report::PROGRAM;
 
     use super::*;
     use crate::cli::Environment;
 
-    fn read(path: &Path) -> anyhow::Result<(String, Scenario)> {
+    fn read(path: &Path) -> anyhow::Result<ScenarioFile> {
         Environment::default().read(&Source::File(path.to_owned()))
     }
 
@@ -154,7 +154,7 @@ mod tests {
         let units = std::iter::once(0xFEFF).chain(entry.text.encode_utf16());
         let bytes: Vec<u8> = units.flat_map(u16::to_le_bytes).collect();
         std::fs::write(&path, &bytes).unwrap();
-        let (text, scenario) = read(&path).unwrap();
+        let ScenarioFile { text, scenario, .. } = read(&path).unwrap();
         assert_eq!((&*text, scenario), (entry.text, entry.load()));
         std::fs::write(&path, &bytes[2..]).unwrap();
         let refused = read(&path).unwrap_err().to_string();

@@ -29,7 +29,7 @@ fn scenario(cluster: &str) -> String {
 fn every_keyword_of_every_profile_gives_a_scenario_with_a_plain_form() {
     for name in Profile::names() {
         let text = scenario(&format!("like = '{name}'"));
-        let options = edit::options(&text);
+        let options = edit::options(&Protocols::BUILT_IN, &text);
         assert!(options[0].path.starts_with("cluster.config."));
         for option in options
             .iter()
@@ -42,8 +42,9 @@ fn every_keyword_of_every_profile_gives_a_scenario_with_a_plain_form() {
                 .chain([&option.current])
             {
                 let set = [format!("{}={value}", option.path)];
-                let (_, scenario) =
-                    edit::apply(name, &text, &set).unwrap_or_else(|it| panic!("{it}"));
+                let scenario = edit::apply(&Protocols::BUILT_IN, name, &text, &set)
+                    .unwrap_or_else(|it| panic!("{it}"))
+                    .scenario;
                 assert_eq!(file::parse(name, &file::write(&scenario)), Ok(scenario));
             }
         }
@@ -54,9 +55,9 @@ fn every_keyword_of_every_profile_gives_a_scenario_with_a_plain_form() {
 fn edits_reach_nodes_plain_settings_and_other_spellings() {
     let changed = |cluster: &str, set: &[&str]| {
         let set = Vec::from_iter(set.iter().map(ToString::to_string));
-        edit::apply("", &scenario(cluster), &set)
+        edit::apply(&Protocols::BUILT_IN, "", &scenario(cluster), &set)
             .unwrap_or_else(|it| panic!("{it}"))
-            .1
+            .scenario
     };
     let redis = changed(
         "like = 'redis-sentinel'",
@@ -83,7 +84,9 @@ fn a_declared_arbiter_takes_its_timeout_from_the_configuration_unless_it_has_one
             "like = 'redis-sentinel'\nconfig.quorum = 1\n[[service]]\nname = 's'\nkind = 'arbiter'\n{timeout}"
         ));
         let set = ["config.down-after-milliseconds=4000".to_owned()];
-        let (_, scenario) = edit::apply("", &text, &set).unwrap_or_else(|it| panic!("{it}"));
+        let scenario = edit::apply(&Protocols::BUILT_IN, "", &text, &set)
+            .unwrap_or_else(|it| panic!("{it}"))
+            .scenario;
         scenario.services
     };
     assert_eq!(services("").len(), 1);
@@ -185,9 +188,10 @@ fn a_password_reaches_no_output() {
 
 #[test]
 fn a_saved_branch_stands_alone_and_still_withholds() {
-    let protocols =
-        Protocols::BUILT_IN.with_folder("", |_| Ok(Some(format!("{REDIS}include hunter2"))));
-    let variant = Variant::parse_among(protocols, "my.toml", &scenario(FROM_FILE)).unwrap();
+    let protocols = Protocols::BUILT_IN
+        .with_folder("".as_ref(), |_| Ok(Some(format!("{REDIS}include hunter2"))));
+    let variant =
+        Variant::new(file::ScenarioFile::read(protocols, "my.toml", &scenario(FROM_FILE)).unwrap());
     let mut run = variant.open(Seed(1), Keep::Digest);
     run.run_to_end();
     let saved = variant

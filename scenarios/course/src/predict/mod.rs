@@ -11,6 +11,7 @@ use std::fmt;
 
 use seedbed_checkers::bounds::{Amount, Unit};
 use seedbed_checkers::history::Completion;
+use seedbed_model::file::Protocols;
 use seedbed_model::file::diagnostic::{Origin, Problem};
 use seedbed_model::file::{self, TEXT_BYTES_MAX, duration, edit, reader::Value};
 use seedbed_report::text::paragraph;
@@ -263,7 +264,7 @@ fn assign(exercise: &Exercise, learner: Option<&str>) -> Vec<AssignedQuestion> {
 /// Returns the name in an answer to personal questions.
 pub(super) fn learner(answer: Answer<'_>) -> Option<String> {
     let read = |table: file::reader::Table<'_>| Some(read_learner(&table));
-    file::parse_with(answer.file, answer.text, "the answer", read).ok()?
+    file::read_toml(answer.file, answer.text, "the answer", read).ok()?
 }
 
 fn read_learner(table: &file::reader::Table<'_>) -> Option<String> {
@@ -341,8 +342,14 @@ pub(super) fn simulation(
 }
 
 fn simulate(exercise: &Exercise, changes: &[String], variant: Variant) -> Simulation {
-    let (_, scenario) = edit::apply(&exercise.slug, &exercise.given, changes)
-        .expect("the scenario of a question is valid");
+    let scenario = edit::apply(
+        &Protocols::BUILT_IN,
+        &exercise.slug,
+        &exercise.given,
+        changes,
+    )
+    .expect("the scenario of a question is valid")
+    .scenario;
     Simulation::new(exercise, scenario, variant)
 }
 
@@ -350,7 +357,7 @@ fn read_predictions(
     questions: &[AssignedQuestion],
     answer: Answer<'_>,
 ) -> Result<Vec<Response>, Grade> {
-    Ok(file::parse_with(
+    Ok(file::read_toml(
         answer.file,
         answer.text,
         "the answer",

@@ -15,6 +15,7 @@
 use std::ops::Range;
 
 use seedbed_checkers::bounds::{self, MeasureEntry, Measured, Subject, Unit};
+use seedbed_model::file::Protocols;
 use seedbed_model::file::reader::Table;
 use seedbed_model::file::{ScenarioErrors, TEXT_BYTES_MAX, edit};
 
@@ -104,7 +105,12 @@ pub(super) fn questions(exercise: &Exercise) -> Vec<Question> {
 
 pub(crate) fn validate(exercise: &Exercise) -> Result<(), ScenarioErrors> {
     let check = |table: &Table<'_>, question: &Question| {
-        if let Err(error) = edit::apply("scenario.toml", &exercise.given, &question.set) {
+        if let Err(error) = edit::apply(
+            &Protocols::BUILT_IN,
+            "scenario.toml",
+            &exercise.given,
+            &question.set,
+        ) {
             let error = error.to_string();
             reject(table, "set", error.lines().next().unwrap_or_default());
         }

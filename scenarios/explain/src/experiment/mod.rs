@@ -37,7 +37,7 @@ use seedbed_model::file::model::{ChangeAction, Suggestion, TimedChange};
 use seedbed_model::file::settings::Settings;
 use seedbed_model::file::write::change::change_table;
 use seedbed_model::file::write::text::Table;
-use seedbed_model::file::{self, Protocols, Scenario, ScenarioErrors, edit};
+use seedbed_model::file::{Protocols, Scenario, ScenarioErrors, ScenarioFile, edit};
 use seedbed_session::changes::describe_assignments;
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{Fault, FaultId, Instant, NodeId, Seed, Span};
@@ -50,13 +50,10 @@ pub use save::SavedAs;
 pub use seedbed_session::comparison::compare;
 pub use seedbed_sim::MessageAction;
 
-/// A scenario's name, text and model. It is cheap to clone.
+/// A scenario's file, from which others can be derived. It is cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Variant {
-    name: Arc<str>,
-    text: Arc<str>,
-    scenario: Arc<Scenario>,
-    protocols: Protocols,
+    file: Arc<ScenarioFile>,
     /// The built-in protocols that it and its derived variants can run. They include its own.
     nodes: &'static [Nodes],
 }
@@ -104,38 +101,27 @@ pub struct Applied {
 
 impl PartialEq for Variant {
     fn eq(&self, other: &Self) -> bool {
-        self.name == other.name && self.text == other.text
+        self.name() == other.name() && self.text() == other.text()
     }
 }
 
 impl Eq for Variant {}
 
 impl Variant {
-    /// Parses a scenario. `name` is its name in the catalogue or its file name.
-    ///
-    /// # Errors
-    /// Returns the same errors as [`file::parse`].
-    pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioErrors> {
-        Self::parse_among(Protocols::BUILT_IN, name, text)
+    /// Returns the variant of a file that has been read.
+    pub fn new(file: ScenarioFile) -> Self {
+        Self {
+            file: Arc::new(file),
+            nodes: Nodes::ALL,
+        }
     }
 
-    /// Parses a scenario that may use any of `protocols`. Variants derived from it may use the same
-    /// protocols.
+    /// Parses a scenario of a built-in protocol. `name` is its name in the catalog or its file name.
     ///
     /// # Errors
-    /// Returns the same errors as [`file::parse`].
-    pub fn parse_among(
-        protocols: Protocols,
-        name: &str,
-        text: &str,
-    ) -> Result<Self, ScenarioErrors> {
-        Ok(Self {
-            scenario: Arc::new(file::parse_among(protocols, name, text)?),
-            protocols,
-            nodes: Nodes::ALL,
-            name: name.into(),
-            text: text.into(),
-        })
+    /// Returns every error in the file.
+    pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioErrors> {
+        ScenarioFile::read(Protocols::BUILT_IN, name, text).map(Self::new)
     }
 
     /// Reads a scenario of the catalog for a program that has only `nodes`. Returns `None` if its
@@ -143,40 +129,41 @@ impl Variant {
     pub fn from_catalog(entry: &catalog::Entry, nodes: &'static [Nodes]) -> Option<Self> {
         let node_type = seedbed_hosts::node_type(&entry.load().cluster.protocol, nodes)?;
         let protocols = Protocols::BUILT_IN.or_codecs(node_type.codecs);
-        let scenario = file::parse_among(protocols, entry.name, entry.text);
-        Some(Self {
-            name: entry.name.into(),
-            text: entry.text.into(),
-            scenario: Arc::new(scenario.expect("the catalog's scenarios are valid")),
-            protocols,
-            nodes,
-        })
+        let file = ScenarioFile::read(protocols, entry.name, entry.text);
+        let file = Arc::new(file.expect("the catalog's scenarios are valid"));
+        Some(Self { file, nodes })
     }
 
     /// Returns the same variant, with replay commands that begin with `program`.
-    pub fn with_program(self, program: &'static str) -> Self {
-        let protocols = self.protocols.with_program(program);
-        Self { protocols, ..self }
+    pub fn with_program(mut self, program: &str) -> Self {
+        let file = Arc::make_mut(&mut self.file);
+        file.protocols = file.protocols.clone().with_program(program);
+        self
+    }
+
+    /// Returns the file, including all changes.
+    pub fn file(&self) -> &ScenarioFile {
+        &self.file
     }
 
     /// Returns the name of the scenario from which this variant derives.
     pub fn name(&self) -> &str {
-        &self.name
+        &self.file.name
     }
 
     /// Returns the text of the scenario file, including all changes.
     pub fn text(&self) -> &str {
-        &self.text
+        &self.file.text
     }
 
     /// Returns the parsed scenario.
     pub fn scenario(&self) -> &Scenario {
-        &self.scenario
+        &self.file.scenario
     }
 
     /// Returns the protocols that the scenario file may use.
-    pub fn protocols(&self) -> Protocols {
-        self.protocols
+    pub fn protocols(&self) -> &Protocols {
+        &self.file.protocols
     }
 
     /// Opens a new run of this variant.
@@ -186,7 +173,7 @@ impl Variant {
 
     /// A run of a scenario that was derived from this variant, at its start.
     pub(crate) fn open_changed(&self, scenario: Scenario, seed: Seed, keep: Keep) -> Session {
-        seedbed_session::open_with_nodes(self.nodes, &self.name, scenario, seed, keep, &())
+        seedbed_session::open_with_nodes(self.nodes, &self.file.name, scenario, seed, keep, &())
     }
 
     /// Derives a variant with one more change. `run` is a run of this variant, positioned at the
@@ -222,9 +209,8 @@ impl Variant {
         if assignments.is_empty() {
             return Ok(self.clone());
         }
-        let (text, scenario) =
-            edit::apply_among(self.protocols, &self.name, &self.text, assignments)?;
-        let protocol = &scenario.cluster.protocol;
+        let file = edit::apply(self.protocols(), self.name(), self.text(), assignments)?;
+        let protocol = &file.scenario.cluster.protocol;
         if seedbed_hosts::node_type(protocol, self.nodes).is_none() {
             return Err(edit::EditError::Assignment {
                 assignment: "cluster.protocol".to_owned(),
@@ -235,9 +221,8 @@ impl Variant {
             });
         }
         Ok(Self {
-            text: text.into(),
-            scenario: Arc::new(scenario),
-            ..self.clone()
+            file: Arc::new(file),
+            nodes: self.nodes,
         })
     }
 
@@ -246,9 +231,10 @@ impl Variant {
     pub fn redundant_suggestions(&self) -> Vec<Suggestion> {
         let is_redundant = |it: &&Suggestion| {
             self.with_settings(&it.set)
-                .is_ok_and(|it| it.scenario == self.scenario)
+                .is_ok_and(|it| it.file.scenario == self.file.scenario)
         };
-        self.scenario
+        self.file
+            .scenario
             .suggestions
             .iter()
             .filter(is_redundant)
@@ -262,12 +248,12 @@ impl Variant {
 
     /// Returns a remark if a later timed change overrides one of these settings.
     fn overridden(&self, assignments: &[String]) -> Option<String> {
-        let settings = LazyCell::new(|| Settings::among(self.protocols, &self.text));
+        let settings = LazyCell::new(|| Settings::of(self.protocols(), &self.file.text));
         let path = |assignment: &String| {
             let place = settings.find_field_or_table(assignment.split_once('=')?.0.trim());
             Some(place.ok()?.to_string())
         };
-        self.scenario.changes.iter().find_map(|change| {
+        self.file.scenario.changes.iter().find_map(|change| {
             let ChangeAction::Set {
                 assignments: later, ..
             } = &change.action
@@ -288,7 +274,7 @@ impl Variant {
         if tables.is_empty() {
             return Ok(self.clone());
         }
-        let mut text = self.text.to_string();
+        let mut text = self.file.text.to_string();
         // TOML does not let `[[fault]]` extend `fault = [{ … }]`.
         if let Ok(mut document) = text.parse::<DocumentMut>()
             && document.get(array).is_some_and(Item::is_array)
@@ -306,12 +292,11 @@ impl Variant {
     }
 
     fn with_text(&self, text: &str) -> Result<Self, String> {
-        let scenario = file::parse_among(self.protocols, &self.name, text)
+        let file = ScenarioFile::read(self.protocols().clone(), self.name(), text)
             .map_err(|errors| edit::EditError::Invalid(errors).summary())?;
         Ok(Self {
-            text: text.into(),
-            scenario: Arc::new(scenario),
-            ..self.clone()
+            file: Arc::new(file),
+            nodes: self.nodes,
         })
     }
 }
@@ -340,7 +325,7 @@ impl<'a> BranchPoint<'a> {
             run.run_until(run.now());
             at = run.now().since(Instant::ZERO) + Span::from_nanos(1);
         }
-        let duration = variant.scenario.duration;
+        let duration = variant.scenario().duration;
         if at >= duration {
             return Err(format!(
                 "the scenario ended at {duration}; go back before that, or set a longer `duration`"

@@ -4,7 +4,6 @@ use seedbed_checkers::bounds::{self, Bound, Subject};
 use seedbed_checkers::checkers::{self, CheckId, ExpectedVerdict};
 use seedbed_model::catalog;
 use seedbed_model::file::bound::limit;
-use seedbed_model::file::seed_of;
 use seedbed_model::file::write::change::{bound_table, expectation_table};
 use seedbed_model::file::write::text::Table;
 use seedbed_report::{CheckResult, VerdictReport};
@@ -55,9 +54,9 @@ impl Variant {
             return Err("This run violates no check, so its file would not fail.".to_owned());
         }
         // A fix changes the figures that the catalog's bounds guard.
-        let drops_bounds = catalog::has_bounds_of(&self.name, &self.scenario);
+        let drops_bounds = catalog::has_bounds_of(&self.file.name, &self.file.scenario);
         let edits = self.expectation_edits(|entry| match entry {
-            Entry::Check(index) => (self.scenario.expectations[index].verdict
+            Entry::Check(index) => (self.file.scenario.expectations[index].verdict
                 == ExpectedVerdict::Violated)
                 .then(|| ".verdict=holds".to_owned()),
             Entry::Bound(_) => drops_bounds.then(|| REMOVE.to_owned()),
@@ -69,7 +68,7 @@ impl Variant {
     }
 
     fn with_seed(&self, seed: Seed) -> Result<Self, String> {
-        if seed_of(&self.text) == seed {
+        if self.file.seed == seed {
             return Ok(self.clone());
         }
         self.edit(&[format!("seed=\"{}\"", seed.0)])
@@ -80,18 +79,18 @@ impl Variant {
         let report = finished.outcome();
         // The report lists the checks first.
         let (of_checks, of_bounds) =
-            (report.expectations).split_at(self.scenario.expectations.len());
+            (report.expectations).split_at(self.file.scenario.expectations.len());
         let edits = self.expectation_edits(|entry| {
             let correction = match entry {
                 Entry::Check(index) if of_checks[index].met() == Some(true) => return None,
                 Entry::Bound(index) if of_bounds[index].met() == Some(true) => return None,
                 Entry::Check(index) => {
-                    let verdict = report.verdict(self.scenario.expectations[index].id());
+                    let verdict = report.verdict(self.file.scenario.expectations[index].id());
                     verdict.and_then(VerdictReport::outcome).map(|holds| {
                         format!(".verdict={}", if holds { "holds" } else { "violated" })
                     })
                 }
-                Entry::Bound(index) => widen(&self.scenario.bounds[index], finished),
+                Entry::Bound(index) => widen(&self.file.scenario.bounds[index], finished),
             };
             Some(correction.unwrap_or_else(|| REMOVE.to_owned()))
         });
@@ -134,21 +133,21 @@ impl Variant {
             at_most: Some(run.measure(&[(entry, Subject::Run)]).ok()?[0]?),
         };
         let is_new = self
-            .scenario
+            .scenario()
             .bounds
             .iter()
             .all(|own| own.measure != measure);
-        is_new.then(|| bound_table(&self.scenario, bound))
+        is_new.then(|| bound_table(&self.file.scenario, bound))
     }
 
     fn names(&self, check: CheckId) -> bool {
-        self.scenario.expectation_of(check).is_some()
+        self.file.scenario.expectation_of(check).is_some()
     }
 
     /// Returns an assignment for each `[[expect]]` table for which `edit` gives the end of one. The
     /// last table is edited first, so that a removal does not renumber the others.
     fn expectation_edits(&self, edit: impl Fn(Entry) -> Option<String>) -> Vec<String> {
-        let document: DocumentMut = self.text.parse().unwrap_or_default();
+        let document: DocumentMut = self.file.text.parse().unwrap_or_default();
         let tables = (0..).map_while(|index: usize| document.get("expect")?.get(index));
         let (mut checks, mut bounds, mut edits) = (0, 0, Vec::new());
         for (index, table) in tables.enumerate() {

@@ -52,13 +52,12 @@ impl Variant {
         };
         let mut saved = saved.edit(&saved.suggestion_edits()).unwrap_or(saved);
         // Added lines end in LF, so a CRLF file would otherwise have mixed line endings.
-        if let Ok(uniform) = saved.with_text(&saved.text.replace("\r\n", "\n"))
-            && uniform.scenario == saved.scenario
+        if let Ok(uniform) = saved.with_text(&saved.text().replace("\r\n", "\n"))
+            && uniform.scenario() == saved.scenario()
         {
             saved = uniform;
         }
-        let text =
-            seedbed_model::file::standalone(saved.protocols(), saved.text(), saved.scenario());
+        let text = saved.file.standalone_text();
         let (old_header, body) = split_header(&text);
         let mut lines: Vec<String> = old_header
             .lines()
@@ -77,7 +76,7 @@ impl Variant {
         };
         lines.insert(
             0,
-            format!("{HEADER_START}{}{ending}", visible::line(&self.name)),
+            format!("{HEADER_START}{}{ending}", visible::line(&self.file.name)),
         );
         let mut header = lines.join("\n") + "\n";
         let Report { seed, digest, .. } = report;
@@ -85,7 +84,7 @@ impl Variant {
             &mut header,
             &format!("Seed {seed}, digest {digest}. {remark}"),
         );
-        let command = run_command(self.protocols.program(), "run", path, seed);
+        let command = run_command(self.file.protocols.program(), "run", path, seed);
         Ok(format!(
             "{header}{HEADER_END}{}\n\n{body}",
             visible::line(&command)
@@ -95,12 +94,15 @@ impl Variant {
     /// Returns the edits that remove stale suggestions. The last table is edited first, so that a
     /// removal does not renumber the others.
     fn suggestion_edits(&self) -> Vec<String> {
-        let applies = |set: &[String]| self.edit(set).is_ok_and(|it| it.scenario != self.scenario);
-        let suggestions = self.scenario.suggestions.iter().enumerate().rev();
+        let applies = |set: &[String]| {
+            self.edit(set)
+                .is_ok_and(|it| it.file.scenario != self.file.scenario)
+        };
+        let suggestions = self.file.scenario.suggestions.iter().enumerate().rev();
         // The `try` field describes the first suggestion in prose.
-        let is_try_stale = !self.scenario.try_next.is_empty()
+        let is_try_stale = !self.file.scenario.try_next.is_empty()
             && self
-                .scenario
+                .scenario()
                 .suggestions
                 .first()
                 .is_some_and(|it| !applies(&it.set));

@@ -2,7 +2,7 @@
 
 use seedbed_checkers::bounds::Measured;
 use seedbed_checkers::checkers::{self, Expectation, ExpectedVerdict, isolation::IsolationLevel};
-use seedbed_model::file::{Presentation, Scenario, edit};
+use seedbed_model::file::{Presentation, Scenario, ScenarioFile, edit};
 use seedbed_session::directions::measure_label;
 use seedbed_view::view::MainPicture;
 
@@ -58,9 +58,9 @@ pub struct Topic {
 }
 
 impl Topic {
-    /// Returns the topic of a scenario whose file has the given text.
-    pub fn of(scenario: &Scenario, text: &str) -> Self {
-        Self::with_lesson(scenario, Presentation::of(text))
+    /// Returns the topic of a scenario file.
+    pub fn of(file: &ScenarioFile) -> Self {
+        Self::with_lesson(&file.scenario, file.presentation())
     }
 
     #[doc(hidden)]
@@ -112,7 +112,7 @@ const SETTING_COLUMNS: usize = 80;
 /// Returns an error if the scenario has no such setting.
 #[doc(hidden)]
 pub fn explain_setting(variant: &Variant, path: &str) -> Result<String, String> {
-    let settings = edit::options_among(variant.protocols(), variant.text());
+    let settings = edit::options(variant.protocols(), variant.text());
     let setting = settings.iter().find(|setting| setting.path == path);
     let setting = setting.ok_or(format!("the scenario has no setting {path:?}"))?;
     // A keyword has a meaning of its own. The description says what a number or a flag means.

@@ -4,7 +4,7 @@ use seedbed_checkers::checkers::{
     self, CheckId, Expectation, ExpectedVerdict, dataflow, invariants,
 };
 use seedbed_hosts::Nodes;
-use seedbed_model::file::{Comments, Scenario, write_with_seed};
+use seedbed_model::file::{Comments, Scenario, write_run};
 use seedbed_report::status::is_about_staleness;
 use seedbed_report::{Excuse, Report, VerdictReport};
 use seedbed_session::{Keep, is_unpromised};
@@ -32,7 +32,7 @@ pub struct Finding {
 impl Finding {
     /// Returns the text of a scenario file that carries the seed.
     pub fn to_toml(&self) -> String {
-        write_with_seed(&self.scenario, &Comments::default(), self.seed)
+        write_run(&self.scenario, &Comments::default(), self.seed)
     }
 }
 

@@ -35,7 +35,7 @@ pub(super) fn suggested(scenario: &Scenario) -> Vec<Design> {
 /// terms, and those that a family proposes for a violated `check`, such as another order of steps.
 pub(super) fn proposed(text: &str, scenario: &Scenario, check: &str) -> Vec<Design> {
     let mut designs = Vec::new();
-    let system = System::of(Protocols::of(scenario), text);
+    let system = System::of(&Protocols::of(scenario), text);
     for change in system.map_or_else(Vec::new, |system| system.expansion.changes) {
         let assignments = change.assignments.iter();
         let set = assignments.map(|assignment| format!("config.{assignment}"));
@@ -92,7 +92,9 @@ impl Design {
     /// Applies the change to the `text` of `scenario`. Returns `None` if it conflicts with other
     /// settings, changes nothing, or adds a fault.
     pub(super) fn apply(&self, text: &str, scenario: &Scenario) -> Option<Scenario> {
-        let (_, changed) = edit::apply_among(Protocols::of(scenario), "", text, &self.set).ok()?;
+        let changed = edit::apply(&Protocols::of(scenario), "", text, &self.set)
+            .ok()?
+            .scenario;
         (changed != *scenario && changed.faults.len() <= scenario.faults.len()).then_some(changed)
     }
 

@@ -82,7 +82,7 @@ fn tunings(scenario: &Scenario) -> Vec<Scenario> {
     }
     let text = file::write(scenario);
     let with =
-        |settings: &[String]| edit::apply_among(Protocols::of(scenario), "", &text, settings).ok();
+        |settings: &[String]| edit::apply(&Protocols::of(scenario), "", &text, settings).ok();
     let assignment = |name, value| format!("cluster.{name}={value}");
     let known = Vec::from_iter(
         TUNING
@@ -98,7 +98,7 @@ fn tunings(scenario: &Scenario) -> Vec<Scenario> {
                 values.get(random.below(values.len() as u64 + 1) as usize)?,
             ))
         });
-        all.extend(with(&Vec::from_iter(settings)).map(|it| it.1));
+        all.extend(with(&Vec::from_iter(settings)).map(|it| it.scenario));
     }
     all
 }

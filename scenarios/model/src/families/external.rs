@@ -24,7 +24,7 @@ use crate::file::{Protocols, REPLICAS_MAX};
 /// The trait that lets scenario files use a protocol of your own.
 ///
 /// Call `seedbed::cli::main_with` from your `main` to get the whole `seedbed` program for it. To
-/// use it as a library, read a file with [`parse_for`](crate::file::parse_for) and run it like any
+/// use it as a library, read a file with [`parse_among`](crate::file::parse_among) and run it like any
 /// other scenario. The book's chapter "A protocol of your own" has a complete example.
 pub trait ExternalProtocol: Hosted {
     /// The protocol's settings, or `()` if it has none.
@@ -85,7 +85,7 @@ impl Protocol {
     pub(crate) fn protocols(&self) -> Protocols {
         match self {
             Self::External(external) => external.family.protocols(),
-            Self::Program(settings) => settings.host.protocols,
+            Self::Program(settings) => settings.host.protocols.clone(),
             Self::Services(settings) => {
                 Protocols::BUILT_IN.or_codecs(settings.schemas.first().and_then(|it| it.codecs))
             }

@@ -286,7 +286,7 @@ pub trait Family {
     }
 
     /// Receives the protocols with which the file was read, which include any outside program.
-    fn attach(&mut self, _: Protocols) {}
+    fn attach(&mut self, _: &Protocols) {}
 
     /// Prepares these settings for one run.
     fn begin_run(&mut self, _: Seed) {}
@@ -392,7 +392,7 @@ pub trait Family {
 
     /// Reads the settings from which [replicas are derived](Self::derived_replicas), before all
     /// others. Returns `false` if a replica may be missing because of an error.
-    fn read_parts(&mut self, _: &mut Pass<'_>, _: Protocols) -> bool {
+    fn read_parts(&mut self, _: &mut Pass<'_>, _: &Protocols) -> bool {
         true
     }
 

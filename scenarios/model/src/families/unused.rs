@@ -1,7 +1,7 @@
 //! Settings that have no effect in a scenario, such as `texts` where no text is merged.
 //!
 //! A family lists such settings in [`Family::unused_settings`](super::Family::unused_settings),
-//! whether or not the file specifies them. [`file::warnings`](crate::file::warnings) reports those
+//! whether or not the file specifies them. [`warnings`](crate::file::ScenarioFile::warnings) reports those
 //! that the file does specify. A rule must hold at every seed, so it may inspect the configuration
 //! and the workload, but not a run.
 

@@ -21,7 +21,12 @@ pub(super) enum Header {
 }
 
 /// Suggests the correct header, if the mistake at the offset `at` is in a header.
-pub(super) fn help(protocols: Protocols, text: &str, at: usize, mistake: Header) -> Option<String> {
+pub(super) fn help(
+    protocols: &Protocols,
+    text: &str,
+    at: usize,
+    mistake: Header,
+) -> Option<String> {
     let (earlier, line, name) = header_at(text, at)?;
     let is_double = line.starts_with("[[");
     let as_array = format!("did you mean `[[{name}]]`?");

@@ -88,7 +88,7 @@ pub(super) fn request_fields(
 /// read.
 pub(super) fn read(
     root: &Table<'_>,
-    protocols: Protocols,
+    protocols: &Protocols,
     duration: Span,
     names: &mut Names,
 ) -> (Option<Cluster>, Vec<Replica>, Routing) {

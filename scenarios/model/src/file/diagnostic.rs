@@ -122,8 +122,8 @@ pub(crate) struct Grammar {
 
 impl Grammar {
     /// Reads a file, and returns its declarations and whatever could be read of the scenario.
-    pub(super) fn of(protocols: Protocols, text: &str) -> (Self, Option<Scenario>) {
-        Self::record(|problems| super::read_text(protocols, text, problems))
+    pub(super) fn of(protocols: &Protocols, text: &str) -> (Self, Option<Scenario>) {
+        Self::record(|problems| Some(super::read_text(protocols, text, problems)?.scenario))
     }
 
     pub(super) fn record<T>(read: impl FnOnce(&Problems) -> T) -> (Self, T) {

@@ -5,7 +5,7 @@ use seedbed_sim::{Distribution, DistributionError, Span};
 use super::fields::{Form, Pass, Shape, fields, form};
 use super::reader::Value;
 use super::write::text;
-use super::{ScenarioErrors, parse_with, settings};
+use super::{ScenarioErrors, read_toml, settings};
 
 const MIXTURE_PARTS_MAX: usize = 100;
 const TABLE_POINTS_MAX: usize = 1_000;
@@ -263,7 +263,7 @@ pub fn distribution_of(option: &'static str, typed: &str) -> Result<Distribution
         Err(_) => typed.to_owned(),
     };
     let text = format!("{option} = {value}\n");
-    parse_with(NAME, &text, NAME, |table| {
+    read_toml(NAME, &text, NAME, |table| {
         table.finish();
         distribution().read(&table.required(option, "a distribution")?)
     })

@@ -15,7 +15,7 @@ use super::model::{Load, Step, Writes};
 use super::near::{alternatives, quoted};
 use super::reader::{Table, Value};
 use super::write::basic_string;
-use super::{ScenarioErrors, parse_with};
+use super::{ScenarioErrors, read_toml};
 
 /// The maximum number of expectations.
 const EXPECTATIONS_MAX: usize = 1_000;
@@ -137,7 +137,7 @@ pub(super) fn terms_of(
             Err(_) => format!("{} = {}\n", Key::new(name), basic_string(value)),
         });
     let text: String = lines.collect();
-    parse_with("the terms", &text, "the guarantee", |table| {
+    read_toml("the terms", &text, "the guarantee", |table| {
         fields::read(&table, Terms::default(), &|pass, it| {
             term_fields(pass, it, entry, &[]);
         })

@@ -97,7 +97,7 @@ impl Format {
             .into_iter()
             .chain(files)
         {
-            format.add(Grammar::of(Protocols::BUILT_IN, text).0);
+            format.add(Grammar::of(&Protocols::BUILT_IN, text).0);
         }
         // These keywords depend on the protocol, and not every protocol has an example of each field.
         for (_, standard) in families::CATALOG {

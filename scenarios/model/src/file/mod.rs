@@ -1,7 +1,7 @@
 //! Scenario files, which describe a simulation in TOML.
 //!
 //! ```text
-//!  text ──► TOML tree with spans ───► reader ──► Scenario      (plain data: names resolved, defaults filled in)
+//!  text ──► TOML tree with spans ───► reader ──► ScenarioFile   (its Scenario is plain data: names resolved, defaults filled in)
 //!                                        └─────► ScenarioErrors (file, line, column, what was expected, a suggestion)
 //! ```
 //!
@@ -93,6 +93,7 @@ pub mod reader;
 pub mod reference;
 mod root;
 mod routing;
+mod scenario_file;
 mod schema;
 mod script;
 mod seed;
@@ -121,26 +122,23 @@ pub use near::alternatives;
 pub use near::nearest;
 pub use near::quoted;
 pub use presentation::Presentation;
-pub use profile::{standalone, write_plain};
 pub(crate) use protocols::Folder;
 pub use protocols::{Protocols, ReadFile};
+pub use scenario_file::ScenarioFile;
 pub use schema::schema;
 pub use seed::seed_of;
 pub(crate) use seedbed_text::near;
 pub use synonyms::meant;
-pub use warnings::warnings;
-pub use write::write_with_seed;
-pub use write::write_without;
-pub use write::{Comments, Part, write, write_with};
+pub use write::{Comments, Part, write, write_run, write_without};
 
 use seedbed_checkers::checkers::{CatalogEntry, Terms};
 use seedbed_sim::Span;
 use seedbed_text::synonyms;
 use toml::de::DeTable;
 
-use crate::families::ExternalProtocol;
 use diagnostic::{Problem, Problems};
 use reader::Table;
+use root::Contents;
 
 /// The time that a run has to settle, unless its file says otherwise.
 pub(crate) const SETTLE_DEFAULT: Span = Span::from_secs(10);
@@ -199,17 +197,6 @@ pub fn parse(file_name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
     parse_among(Protocols::BUILT_IN, file_name, text)
 }
 
-/// Parses a scenario for an external protocol. The file must name `P` as its protocol.
-///
-/// # Errors
-/// Returns the same errors as [`parse`].
-pub fn parse_for<P: ExternalProtocol>(
-    file_name: &str,
-    text: &str,
-) -> Result<Scenario, ScenarioErrors> {
-    parse_among(Protocols::only::<P>(), file_name, text)
-}
-
 /// Reads a scenario that may name any of `protocols`.
 ///
 /// # Errors
@@ -219,26 +206,7 @@ pub fn parse_among(
     file_name: &str,
     text: &str,
 ) -> Result<Scenario, ScenarioErrors> {
-    let problems = Problems::default();
-    match read_text(protocols, text, &problems) {
-        Some(scenario) if problems.is_empty() => Ok(scenario),
-        _ => {
-            let headers = problems.take_headers();
-            Err(problems
-                .into_errors(file_name, text)
-                .with_default_help(&|error| {
-                    let (at, mistake) = headers.iter().find(|it| it.0 == error.span.start)?;
-                    brackets::help(protocols, text, *at, *mistake)
-                }))
-        }
-    }
-}
-
-/// Returns `text` with the contents of the files that it refers to, so that it stands alone.
-/// `scenario` must be the result of parsing `text`.
-pub fn with_files_inlined(text: &str, scenario: &Scenario) -> String {
-    let family = scenario.family();
-    family.inline_files(text).unwrap_or_else(|| text.to_owned())
+    ScenarioFile::read(protocols, file_name, text).map(|file| file.scenario)
 }
 
 /// Parses the parameters of a check from name-value pairs, such as `versions` and `2`, or `time`
@@ -252,7 +220,7 @@ pub fn terms_of(check: &CatalogEntry, given: &[(String, String)]) -> Result<Term
 
 /// Reads a scenario, adding any errors to `problems`. If there are errors, the return value is
 /// meaningless.
-fn read_text(protocols: Protocols, text: &str, problems: &Problems) -> Option<Scenario> {
+fn read_text(protocols: &Protocols, text: &str, problems: &Problems) -> Option<Contents> {
     if text.len() > FILE_BYTES_MAX {
         problems.report(|| {
             let message = format!("the file is {} bytes long", text.len());
@@ -273,11 +241,11 @@ fn read_text(protocols: Protocols, text: &str, problems: &Problems) -> Option<Sc
 }
 
 fn read_tree(
-    protocols: Protocols,
+    protocols: &Protocols,
     tree: DeTable<'_>,
     text: &str,
     problems: &Problems,
-) -> Option<Scenario> {
+) -> Option<Contents> {
     let system = profile::System::read(&tree, protocols, problems);
     // Further errors would only follow from these. The grammar is still needed, for edits
     // that correct them.
@@ -290,7 +258,8 @@ fn read_tree(
     let merged = defaults.as_ref().map(|it| profile::merge(&mut tree, it));
     let root = Table::new("the scenario", 0..0, &tree, problems);
     let mut changes = Vec::new();
-    let mut scenario = root::read(&root, protocols, &mut changes)?;
+    let mut contents = root::read(&root, protocols, &mut changes)?;
+    let scenario = &mut contents.scenario;
     // This reports the unknown and missing fields.
     drop(root);
     problems.note(|grammar| {
@@ -300,14 +269,14 @@ fn read_tree(
     });
     scenario.cluster.protocol.family_mut().attach(protocols);
     if problems.is_empty() {
-        change::configuration::resolve(&mut scenario, changes, (protocols, text), problems);
+        change::configuration::resolve(scenario, changes, (protocols, text), problems);
     }
-    Some(scenario)
+    Some(contents)
 }
 
 /// Reads another kind of TOML file, with the same diagnostics as a scenario. `what` names the
 /// file's root table in messages.
-pub fn parse_with<T>(
+pub fn read_toml<T>(
     file_name: &str,
     text: &str,
     what: &'static str,

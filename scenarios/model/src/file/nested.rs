@@ -23,7 +23,7 @@ pub(crate) fn read(
     selector: &str,
     replicas: &[String],
     clients: usize,
-    protocols: Protocols,
+    protocols: &Protocols,
 ) -> Option<(Scenario, Vec<(String, String)>)> {
     for value in OF_MACHINES.iter().filter_map(|it| table.optional(it)) {
         value.out_of_place("it describes machines, so it belongs in [cluster] or in a [[node]]");
@@ -41,7 +41,7 @@ pub(crate) fn read(
     *tree.get_mut("cluster")?.get_mut() = DeValue::Table(cluster);
     tree.extend(services.clone());
 
-    let scenario = super::read_tree(protocols.built_in(), tree, "", problems);
+    let scenario = super::read_tree(&protocols.built_in(), tree, "", problems);
     let mut made_up = Vec::new();
     problems.note(|it| {
         made_up.extend(
@@ -59,7 +59,7 @@ pub(crate) fn read(
             ..doc.clone()
         });
     }
-    let scenario = scenario.filter(|_| problems.is_empty())?;
+    let scenario = scenario.filter(|_| problems.is_empty())?.scenario;
 
     let lines = String::from_iter(fields.iter().map(|(name, it)| format!("{name} = {it}\n")));
     if let Some(text) = profile::inline_config(protocols, &format!("{head}{lines}")) {

@@ -37,19 +37,6 @@ pub struct Presentation {
 }
 
 impl Presentation {
-    /// Reads the fields from the text of a valid scenario file. An unchanged file of the catalog has
-    /// the lesson that is kept beside it.
-    pub fn of(text: &str) -> Self {
-        let own = Self::read("", text, false).unwrap_or_default();
-        let mut files = seedbed_catalog::FILES.iter().zip(seedbed_catalog::LESSONS);
-        match files.find(|it| it.0.1 == text) {
-            Some((_, lesson)) => own
-                .with_lesson("", lesson.1)
-                .expect("the catalog's lessons are valid"),
-            None => own,
-        }
-    }
-
     /// Replaces the lesson with that of a file which has nothing else.
     pub fn with_lesson(self, name: &str, text: &str) -> Result<Self, ScenarioErrors> {
         let lesson = Self::read(name, text, true)?;
@@ -60,8 +47,13 @@ impl Presentation {
         })
     }
 
-    fn read(name: &str, text: &str, has_nothing_else: bool) -> Result<Self, ScenarioErrors> {
-        super::parse_with(name, text, "the lesson", |root: Table<'_>| {
+    /// Reads only the presentation of a file.
+    pub(crate) fn read(
+        name: &str,
+        text: &str,
+        has_nothing_else: bool,
+    ) -> Result<Self, ScenarioErrors> {
+        super::read_toml(name, text, "the lesson", |root: Table<'_>| {
             let prose =
                 |field, form: Form<'_, String>| root.or(field, None, |it| form.read(it).map(Some));
             let read = Self {

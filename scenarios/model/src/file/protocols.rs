@@ -1,6 +1,7 @@
 //! The set of protocols that a scenario file may name.
 
-use std::path::Path;
+use std::borrow::Cow;
+use std::path::{Path, PathBuf};
 
 use seedbed_profiles::Config;
 use seedbed_programs::Records;
@@ -17,9 +18,9 @@ type Entry = (&'static str, fn() -> Protocol);
 pub type ReadFile = fn(path: &str) -> Result<Option<String>, String>;
 
 /// The folder of a scenario file, and the function that reads the files to which it refers.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Folder {
-    path: &'static str,
+    path: PathBuf,
     read: ReadFile,
     /// A pointer, so that a program without folders, such as the book's lab, links no YAML parser.
     pub(super) add_config: AddConfig,
@@ -29,12 +30,12 @@ type AddConfig = fn(&mut Config, &str, &str) -> Result<(), Box<Diagnostic>>;
 
 impl Folder {
     /// Returns the path of the file that a scenario calls `name`.
-    pub(crate) fn path_of(self, name: &str) -> String {
-        Path::new(self.path).join(name).display().to_string()
+    pub(crate) fn path_of(&self, name: &str) -> String {
+        self.path.join(name).display().to_string()
     }
 
     /// Reads a file. Its line endings become LF, so that they do not change the scenario.
-    pub(crate) fn read(self, name: &str) -> Result<Option<String>, String> {
+    pub(crate) fn read(&self, name: &str) -> Result<Option<String>, String> {
         let text = (self.read)(&self.path_of(name))?;
         Ok(text.map(|it| it.replace("\r\n", "\n")))
     }
@@ -46,12 +47,11 @@ impl Folder {
 /// Editing, comparing and shrinking a scenario all parse its text again. These operations either
 /// take a `Protocols` argument or get one from the scenario with [`Protocols::of`], so no protocol
 /// has to be registered globally.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Protocols {
     external: Option<Entry>,
-    has_built_in: bool,
-    program: &'static str,
-    records: Option<&'static Records>,
+    program: Cow<'static, str>,
+    records: Option<Records>,
     folder: Option<Folder>,
     codecs: Option<&'static Codecs>,
 }
@@ -60,8 +60,7 @@ impl Protocols {
     /// The protocols of the `seedbed` program.
     pub const BUILT_IN: Self = Self {
         external: None,
-        has_built_in: true,
-        program: seedbed_report::PROGRAM,
+        program: Cow::Borrowed(seedbed_report::PROGRAM),
         records: None,
         folder: None,
         // A browser gets them with the nodes that use them.
@@ -77,16 +76,8 @@ impl Protocols {
     pub fn with<P: ExternalProtocol>() -> Self {
         Self {
             external: Some((P::NAME, External::standard::<P>)),
-            program: P::PROGRAM,
+            program: P::PROGRAM.into(),
             ..Self::BUILT_IN
-        }
-    }
-
-    /// Returns a set that contains only `P`, without the built-in protocols.
-    pub(crate) fn only<P: ExternalProtocol>() -> Self {
-        Self {
-            has_built_in: false,
-            ..Self::with::<P>()
         }
     }
 
@@ -96,24 +87,25 @@ impl Protocols {
     }
 
     /// Returns the same protocols, for a program that the shell command `program` starts.
-    pub fn with_program(self, program: &'static str) -> Self {
+    pub fn with_program(self, program: &str) -> Self {
+        let program = program.to_owned().into();
         Self { program, ..self }
     }
 
     /// Returns the same protocols, with the outside program or saved record that scenarios with
     /// `protocol = "program"` run. Without one, such a run is aborted at its start.
-    pub fn with_records(self, records: &'static Records) -> Self {
+    pub fn with_records(self, records: &Records) -> Self {
         Self {
-            records: Some(records),
+            records: Some(records.clone()),
             ..self
         }
     }
 
     /// Returns the same protocols, for a scenario in the folder `path`. Without a folder, a scenario
     /// that refers to other files is refused.
-    pub fn with_folder(self, path: &'static str, read: ReadFile) -> Self {
+    pub fn with_folder(self, path: &Path, read: ReadFile) -> Self {
         let folder = Some(Folder {
-            path,
+            path: path.to_owned(),
             read,
             add_config: Config::add_file,
         });
@@ -121,9 +113,9 @@ impl Protocols {
     }
 
     /// Returns the built-in protocols, with the same folder.
-    pub(crate) fn built_in(self) -> Self {
+    pub(crate) fn built_in(&self) -> Self {
         Self {
-            folder: self.folder,
+            folder: self.folder.clone(),
             codecs: self.codecs,
             ..Self::BUILT_IN
         }
@@ -137,29 +129,27 @@ impl Protocols {
     }
 
     /// Returns the codecs. Without them, schemas are not parsed, and services cannot run.
-    pub(crate) fn codecs(self) -> Option<&'static Codecs> {
+    pub(crate) fn codecs(&self) -> Option<&'static Codecs> {
         self.codecs
     }
 
-    pub(crate) fn folder(self) -> Option<Folder> {
-        self.folder
+    pub(crate) fn folder(&self) -> Option<&Folder> {
+        self.folder.as_ref()
     }
 
-    pub(crate) fn records(self) -> Option<&'static Records> {
-        self.records
+    pub(crate) fn records(&self) -> Option<&Records> {
+        self.records.as_ref()
     }
 
     /// Returns the shell command that starts the program with these protocols.
-    pub fn program(self) -> &'static str {
-        self.program
+    pub fn program(&self) -> &str {
+        &self.program
     }
 
     /// Returns each protocol's name and default settings.
-    pub(crate) fn catalog(self) -> Vec<Entry> {
+    pub(crate) fn catalog(&self) -> Vec<Entry> {
         let is_replaced = |name| self.external.is_some_and(|(external, _)| external == name);
-        let built_in = CATALOG
-            .iter()
-            .filter(|(name, _)| self.has_built_in && !is_replaced(*name));
+        let built_in = CATALOG.iter().filter(|(name, _)| !is_replaced(*name));
         self.external.iter().chain(built_in).copied().collect()
     }
 }

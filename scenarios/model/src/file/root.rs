@@ -32,6 +32,13 @@ pub(super) struct Head {
     pub(super) presentation: Presentation,
 }
 
+/// What a file holds.
+pub(super) struct Contents {
+    pub(super) scenario: Scenario,
+    pub(super) seed: Seed,
+    pub(super) presentation: Presentation,
+}
+
 /// Declares the top-level fields. Returns `false` if the file has a version that cannot be read.
 pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
     let mut version = SCHEMA;
@@ -142,9 +149,9 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
 
 pub(super) fn read(
     root: &Table<'_>,
-    protocols: Protocols,
+    protocols: &Protocols,
     changes: &mut Vec<change::LocatedChange>,
-) -> Option<Scenario> {
+) -> Option<Contents> {
     // If the duration is unknown, assume the maximum so that nothing is reported as too late.
     let mut head = Head {
         duration: Span::MAX,
@@ -211,13 +218,17 @@ pub(super) fn read(
     }
     // After an error elsewhere, a step or a fault may be missing from the scenario.
     let valid = Some(&scenario).filter(|_| !root.has_errors());
-    moments::read(root, valid);
-    claims::read_choices(root, valid);
+    head.presentation.moments = moments::read(root, valid);
+    head.presentation.choices = claims::read_choices(root, valid);
     if let Some(subject) = pass.given("subject").filter(|_| valid.is_some()) {
         claims::subject(valid).read(&subject);
     }
     if let Some(answer) = pass.given("answer").filter(|_| valid.is_some()) {
         moments::sentence(Some(&scenario)).read(&answer);
     }
-    is_complete.then_some(scenario)
+    is_complete.then_some(Contents {
+        scenario,
+        seed: head.seed.unwrap_or(seed::DEFAULT),
+        presentation: head.presentation,
+    })
 }

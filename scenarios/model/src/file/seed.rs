@@ -10,7 +10,7 @@ use super::reader::{Table, Value};
 use super::write::text::quoted;
 
 /// The seed of a file that specifies none.
-const DEFAULT: Seed = Seed(1);
+pub(super) const DEFAULT: Seed = Seed(1);
 
 /// The largest integer in TOML. A larger seed is written as a string.
 const INTEGER_MAX: u64 = i64::MAX as u64;
@@ -18,7 +18,7 @@ const INTEGER_MAX: u64 = i64::MAX as u64;
 /// Returns the seed that the valid scenario file `text` specifies, or 1 if it specifies none.
 pub fn seed_of(text: &str) -> Seed {
     let read = |root: Table<'_>| Some(root.or("seed", DEFAULT, |it| seed().read(it)));
-    super::parse_with("", text, "the scenario", read).unwrap_or(DEFAULT)
+    super::read_toml("", text, "the scenario", read).unwrap_or(DEFAULT)
 }
 
 pub(super) fn seed() -> Form<'static, Seed> {

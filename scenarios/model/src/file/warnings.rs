@@ -11,11 +11,8 @@ use toml::de::{DeTable, DeValue};
 use super::model::{ChangeAction, Replica, Scenario};
 use crate::families::unused::{UnusedSetting, UnusedSettings};
 
-/// Returns a warning for each setting that `text` specifies but that has no effect. `scenario` must
-/// be the result of parsing `text`.
-///
-/// A setting is not reported if a `[[change]]` makes it take effect later.
-pub fn warnings(text: &str, scenario: &Scenario) -> Vec<String> {
+/// See [`ScenarioFile::warnings`](super::ScenarioFile::warnings).
+pub(super) fn warnings(text: &str, scenario: &Scenario) -> Vec<String> {
     let Ok(tree) = DeTable::parse(text) else {
         return Vec::new();
     };

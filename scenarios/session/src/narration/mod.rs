@@ -76,7 +76,7 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> Report {
     });
     report.measures = measures.collect();
     report.execution = execution(plan, core);
-    report.program = Protocols::of(&plan.scenario).program();
+    report.program = Protocols::of(&plan.scenario).program().to_owned();
     report.generated_values = generated_values(&plan.scenario);
     report.narrate(history, &core.support, story, &|it| {
         is_generated(&plan.scenario, it)

@@ -5,7 +5,7 @@ use std::str::FromStr;
 use seedbed_model::file::edit::{self, Assignment, EditError};
 use seedbed_model::file::settings::document::Action;
 use seedbed_model::file::settings::{self, Unknown};
-use seedbed_model::file::{Protocols, Scenario, ScenarioErrors};
+use seedbed_model::file::{Protocols, Scenario, ScenarioErrors, ScenarioFile};
 use serde::Serialize;
 
 /// The maximum number of designs in a comparison.
@@ -90,6 +90,17 @@ pub struct Design {
     pub scenario: Scenario,
 }
 
+impl Design {
+    pub(crate) fn new(chosen: Vec<Chosen>, file: ScenarioFile) -> Self {
+        let (text, scenario) = (file.text, file.scenario);
+        Self {
+            chosen,
+            text,
+            scenario,
+        }
+    }
+}
+
 /// Returns the letter that represents the design at `index`.
 pub fn letter(index: usize) -> char {
     char::from(b'A' + u8::try_from(index).expect("there are few designs"))
@@ -124,20 +135,7 @@ pub enum DesignError {
 /// # Errors
 /// Returns an error if a setting is unknown, a modified file is invalid, there are too many
 /// designs, or two designs are identical.
-pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>, DesignError> {
-    designs_among(Protocols::BUILT_IN, name, text, wanted)
-}
-
-/// Behaves like [`designs`], but allows the file to name any of `protocols`.
-///
-/// # Errors
-/// Returns the same errors as [`designs`].
-pub fn designs_among(
-    protocols: Protocols,
-    name: &str,
-    text: &str,
-    wanted: &[Setting],
-) -> Result<Vec<Design>, DesignError> {
+pub fn designs(file: &ScenarioFile, wanted: &[Setting]) -> Result<Vec<Design>, DesignError> {
     let count = wanted.iter().fold(1_usize, |count, setting| {
         count.saturating_mul(setting.values.len())
     });
@@ -158,10 +156,16 @@ pub fn designs_among(
     }
     let mut designs = Vec::new();
     if count == 1 {
-        designs.push(design(protocols, name, text, &[], &[])?);
+        designs.push(Design::new(Vec::new(), file.clone()));
     }
     for values in &combinations {
-        designs.push(design(protocols, name, text, wanted, values)?);
+        designs.push(design(
+            &file.protocols,
+            &file.name,
+            &file.text,
+            wanted,
+            values,
+        )?);
     }
     for (index, one) in designs.iter().enumerate() {
         let same = designs[..index]
@@ -186,16 +190,8 @@ pub fn designs_among(
 /// # Errors
 /// Returns an error if a setting is unknown or has several values, or if the modified file is
 /// invalid.
-pub fn changed(name: &str, text: &str, wanted: &[Setting]) -> Result<Design, DesignError> {
-    changed_among(Protocols::BUILT_IN, name, text, wanted)
-}
-
-/// Behaves like [`changed`], but allows the file to name any of `protocols`.
-///
-/// # Errors
-/// Returns the same errors as [`changed`].
-pub fn changed_among(
-    protocols: Protocols,
+pub fn changed(
+    protocols: &Protocols,
     name: &str,
     text: &str,
     wanted: &[Setting],
@@ -212,7 +208,7 @@ pub fn changed_among(
 }
 
 fn design(
-    protocols: Protocols,
+    protocols: &Protocols,
     name: &str,
     text: &str,
     settings: &[Setting],
@@ -223,7 +219,7 @@ fn design(
         .zip(values)
         .map(|(setting, value)| Assignment::parse(&format!("{}={value}", setting.name)))
         .collect::<Result<Vec<_>, _>>()?;
-    let (text, scenario) = edit::apply_parsed(protocols, name, text, &mut assignments)?;
+    let file = edit::apply_parsed(protocols, name, text, &mut assignments)?;
     let chosen = assignments
         .into_iter()
         .zip(values)
@@ -234,11 +230,7 @@ fn design(
             },
             value: (*value).to_owned(),
         });
-    Ok(Design {
-        chosen: chosen.collect(),
-        text,
-        scenario,
-    })
+    Ok(Design::new(chosen.collect(), file))
 }
 
 impl From<EditError> for DesignError {

@@ -50,10 +50,7 @@ mod text;
 pub(crate) mod words;
 
 pub use caveats::Caveat;
-pub use design::{
-    Chosen, DESIGNS_MAX, Design, DesignError, Setting, changed, changed_among, designs,
-    designs_among, letter,
-};
+pub use design::{Chosen, DESIGNS_MAX, Design, DesignError, Setting, changed, designs, letter};
 pub use measured::{Better, Ran, run};
 pub use result::{
     Comparison, DIFFERING_MIN, DesignReport, Difference, Finding, Measure, MeasureReport, Of,

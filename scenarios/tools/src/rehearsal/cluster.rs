@@ -4,7 +4,7 @@ use seedbed_model::file;
 use seedbed_profiles::{Config, Profile, system_without_profile};
 use toml_edit::Value;
 
-use super::RehearsalError;
+use super::Unsuitable;
 
 /// What configuration files say about the members of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,11 +49,8 @@ fn listed_members(config: &Config) -> Option<String> {
 ///
 /// # Errors
 /// Returns an error if the system is unknown or ambiguous, or if the files have no settings.
-pub fn cluster_of(
-    like: Option<&str>,
-    files: &[(String, String)],
-) -> Result<String, RehearsalError> {
-    let profile = profile_of(like, files).map_err(RehearsalError::Unsuitable)?;
+pub fn cluster_of(like: Option<&str>, files: &[(String, String)]) -> Result<String, Unsuitable> {
+    let profile = profile_of(like, files).map_err(Unsuitable)?;
     let mut config = Config::new(profile.clone());
     // The scenario's reader reports any error.
     let invalid = files
@@ -65,7 +62,7 @@ pub fn cluster_of(
         && config.entries().is_empty()
         && config.unread().is_empty()
     {
-        return Err(RehearsalError::Unsuitable(format!(
+        return Err(Unsuitable(format!(
             "{path} has no settings; expected the file that the server reads. To rehearse the \
              defaults, give `--like {}` and no file",
             profile.name()

@@ -17,8 +17,9 @@ mod result;
 mod text;
 
 use seedbed_explain::sweep::Seeds;
+use seedbed_model::file::Scenario;
 use seedbed_model::file::profile::System;
-use seedbed_model::file::{self, Protocols, ScenarioErrors, edit};
+use seedbed_model::file::{Protocols, ScenarioFile, edit};
 use seedbed_sim::Span;
 
 use crate::compare::{self, Design, Setting};
@@ -52,17 +53,10 @@ struct Figure {
     value: u64,
 }
 
-/// An error that prevents a rehearsal.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum RehearsalError {
-    /// The scenario is invalid.
-    #[error(transparent)]
-    Invalid(#[from] ScenarioErrors),
-    /// The input is not a cluster that can be rehearsed.
-    #[error("{0}")]
-    Unsuitable(String),
-}
+/// The reason why a scenario cannot be rehearsed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Unsuitable(String);
 
 /// The scenarios of a rehearsal.
 pub struct Rehearsal {
@@ -109,25 +103,25 @@ struct Change {
 pub struct Figures(Result<Measured, String>);
 
 impl Rehearsal {
-    /// Prepares the failures for the cluster and network of the scenario `text`. A client writes
+    /// Prepares the failures for the cluster and network of a scenario. A client writes
     /// after each `pause`. Each failure lasts for `length`, or by default until a failover is over.
     ///
     /// # Errors
-    /// Returns an error if the scenario is invalid, or has no replicated keys.
-    pub fn new(
-        protocols: Protocols,
-        name: &str,
-        text: &str,
-        pause: Span,
-        length: Option<Span>,
-    ) -> Result<Self, RehearsalError> {
-        let scenario = file::parse_among(protocols, name, text)?;
+    /// Returns an error if the scenario has no replicated keys.
+    pub fn new(file: &ScenarioFile, pause: Span, length: Option<Span>) -> Result<Self, Unsuitable> {
+        let ScenarioFile {
+            protocols,
+            name,
+            text,
+            scenario,
+            ..
+        } = file;
         if !scenario.descriptor().replicates_keys {
-            return Err(RehearsalError::Unsuitable(format!(
+            return Err(Unsuitable(format!(
                 "{name} can't be rehearsed; expected keys on at least two replicas"
             )));
         } else if scenario.replicas.len() < 2 {
-            return Err(RehearsalError::Unsuitable(format!(
+            return Err(Unsuitable(format!(
                 "{name} has only one replica, so no other can take over; expected at least two \
                  replicas, as with `--set replicas=3`"
             )));
@@ -142,7 +136,7 @@ impl Rehearsal {
             members: Members::Listed,
             assumptions: system
                 .iter()
-                .flat_map(|it| assumptions(it, &scenario))
+                .flat_map(|it| assumptions(it, scenario))
                 .collect(),
             reasons: system
                 .iter()
@@ -162,7 +156,7 @@ impl Rehearsal {
             cases: Vec::new(),
             skipped: Vec::new(),
         };
-        let text = file::standalone(protocols, text, &scenario);
+        let text = file.standalone_text();
         let empty_restart = system
             .as_ref()
             .and_then(|it| it.expansion.empty_restart.as_deref());
@@ -175,23 +169,19 @@ impl Rehearsal {
                 .iter()
                 .flat_map(|it| it.config.irrelevant_to(failure));
             let ignored = Vec::from_iter(spared.map(|it| format!("config_ignore+={it:?}")));
-            for case in failures::cases(failure, &scenario) {
-                let text = timeline.scenario((failure, &case), &text, &scenario);
-                let (text, scenario) = edit::apply_among(
+            for case in failures::cases(failure, scenario) {
+                let text = timeline.scenario((failure, &case), &text, scenario);
+                let file = edit::apply(
                     protocols,
                     &format!("{name} with {failure}"),
                     &text,
                     &ignored,
                 )
-                .map_err(|it| RehearsalError::Unsuitable(it.to_string()))?;
+                .map_err(|it| Unsuitable(it.to_string()))?;
                 rehearsal.cases.push(Case {
                     failure,
                     target: case.target,
-                    designs: vec![Design {
-                        chosen: Vec::new(),
-                        text,
-                        scenario,
-                    }],
+                    designs: vec![Design::new(Vec::new(), file)],
                 });
             }
         }
@@ -211,7 +201,7 @@ impl Rehearsal {
                 );
             }
         } else {
-            let mut alternatives = edit::alternatives(&text, &scenario);
+            let mut alternatives = edit::alternatives(&text, scenario);
             alternatives
                 .retain(|it| it.is_main && it.has_direction && !it.is_amount && !it.is_unused);
             for alternative in alternatives {
@@ -234,15 +224,14 @@ impl Rehearsal {
     }
 
     /// Adds a change, unless it does not apply to this cluster or repeats another design.
-    fn add(&mut self, protocols: Protocols, change: Change) {
+    fn add(&mut self, protocols: &Protocols, change: Change) {
         let parse = |it: &String| it.parse().expect("a change is an assignment");
         let settings: Vec<Setting> = change.assignments.iter().map(parse).collect();
         let changed = self.cases.iter().map(
             |Case {
                  failure, designs, ..
              }| {
-                let new =
-                    compare::changed_among(protocols, failure, &designs[0].text, &settings).ok()?;
+                let new = compare::changed(protocols, failure, &designs[0].text, &settings).ok()?;
                 designs
                     .iter()
                     .all(|it| it.scenario != new.scenario)
@@ -308,7 +297,7 @@ impl Rehearsal {
     }
 }
 
-fn assumptions(system: &System, scenario: &file::Scenario) -> Vec<String> {
+fn assumptions(system: &System, scenario: &Scenario) -> Vec<String> {
     let mut assumptions = system.expansion.assumptions.clone();
     if scenario.node_ids().any(|id| scenario.host_of(id).is_some()) {
         let text = "arbiters share the replicas' machines (--set arbiters_beside_replicas=false)";

@@ -94,7 +94,7 @@ impl Host {
             return;
         };
         if let Some(variant) = Variant::from_catalog(entry, self.nodes()) {
-            return self.open_variant(variant.with_program(self.program), 1);
+            return self.open_variant(variant.with_program(&self.program), 1);
         }
         // The remaining effects were meant for the new run.
         let suggestion = self.effects.drain(..).find_map(|effect| match effect {
@@ -291,7 +291,7 @@ fn list_settings(lab: &Lab) -> Slices {
     }
     once(move |_| {
         let edited = variant.with_settings(&forked).unwrap_or(variant);
-        let options = file::edit::options_among(edited.protocols(), edited.text());
+        let options = file::edit::options(edited.protocols(), edited.text());
         Ok(Message::Reply(Reply::Settings(options)))
     })
 }

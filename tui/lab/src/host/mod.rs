@@ -58,7 +58,7 @@ pub struct Host {
     pub model: Model,
     /// The shell command that starts the program.
     #[doc(hidden)]
-    pub program: &'static str,
+    pub program: String,
     /// Whether a run opens with the panels instead of its lesson.
     pub opens_panels: bool,
     /// Whether a lesson plays up to its next moment. If so, the driver must send ticks.
@@ -92,7 +92,7 @@ impl Host {
     pub fn new(model: Model, platform: Box<dyn Platform>) -> Self {
         Self {
             model,
-            program: platform.program(),
+            program: platform.program().to_owned(),
             opens_panels: false,
             plays_moments: false,
             platform,

@@ -174,7 +174,7 @@ impl Lab {
     /// Creates the state for a newly opened run.
     pub fn new(variant: Variant, view: View) -> Self {
         let comfortable = Span::from_nanos(view.duration.as_nanos() / COMFORTABLE_SECS);
-        let topic = Topic::of(variant.scenario(), variant.text());
+        let topic = Topic::of(variant.file());
         // The storage panel starts with the engines that the scenario measures.
         let count = variant.scenario().replicas.len();
         let (node, beside) = match topic.replicas[..] {

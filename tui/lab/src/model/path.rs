@@ -13,7 +13,7 @@ use crate::actions::Context;
 pub(crate) fn lesson_named(name: &str) -> Option<&'static Presentation> {
     static LESSONS: LazyLock<BTreeMap<&str, Presentation>> = LazyLock::new(|| {
         let lessons = CATALOG.iter();
-        BTreeMap::from_iter(lessons.map(|entry| (entry.name, Presentation::of(entry.text))))
+        BTreeMap::from_iter(lessons.map(|entry| (entry.name, entry.presentation())))
     });
     LESSONS.get(name)
 }

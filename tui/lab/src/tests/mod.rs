@@ -27,6 +27,7 @@ mod tasks;
 mod time;
 mod values;
 
+use seedbed_model::file::Protocols;
 use seedbed_model::{catalog, file};
 use seedbed_test_size::size;
 
@@ -54,7 +55,9 @@ impl TestDriver {
     fn lighter(name: &str, settings: &[&str], open: impl FnOnce(&str) -> Self) -> Self {
         let text = catalog::find(name).unwrap().text;
         let settings = Vec::from_iter(size(settings, &[]).iter().map(ToString::to_string));
-        let (text, _) = file::edit::apply(name, text, &settings).unwrap();
+        let text = file::edit::apply(&Protocols::BUILT_IN, name, text, &settings)
+            .unwrap()
+            .text;
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("light.toml");
         std::fs::write(&path, text).unwrap();

@@ -174,7 +174,7 @@ fn a_mistake_in_a_lesson_is_reported_at_its_place() {
 fn every_scenario_has_its_own_question_and_an_answer() {
     let mut askers = SortedMap::new();
     for entry in catalog::CATALOG {
-        let topic = Topic::of(&entry.load(), entry.text);
+        let topic = Topic::of(Variant::parse(entry.name, entry.text).unwrap().file());
         assert!(
             topic.lesson.answer.is_some() && topic.lesson.situation.is_some(),
             "{}",
@@ -206,7 +206,7 @@ fn every_lesson_is_true_at_the_first_seed_and_in_order_at_others() {
         if !is_full && !variant.scenario().loads.is_empty() {
             continue;
         }
-        let topic = Topic::of(variant.scenario(), entry.text);
+        let topic = Topic::of(variant.file());
         for seed in 1..=3 {
             let mut run = variant.open(Seed(seed), Keep::Everything);
             run.run_to_end();

@@ -23,11 +23,11 @@ pub(super) struct Catalog {
     /// The teacher's folder.
     pub(super) from: Option<PathBuf>,
     /// The start of printed commands.
-    pub(super) program: &'static str,
+    pub(super) program: String,
 }
 
 impl Catalog {
-    pub(super) fn load(from: Option<&Path>, program: &'static str) -> anyhow::Result<Self> {
+    pub(super) fn load(from: Option<&Path>, program: &str) -> anyhow::Result<Self> {
         let mut exercises = built_in();
         if let Some(root) = from {
             let custom = load_folder(root);
@@ -47,7 +47,7 @@ impl Catalog {
         Ok(Self {
             exercises,
             from: from.map(Path::to_owned),
-            program,
+            program: program.to_owned(),
         })
     }
 

@@ -82,7 +82,7 @@ mod tests {
     fn every_lesson_leads_to_an_exercise() {
         let all = built_in();
         for entry in seedbed_model::catalog::CATALOG {
-            let wanted = seedbed_explain::lesson::Presentation::of(entry.text).exercise;
+            let wanted = entry.presentation().exercise;
             let exists = all.iter().any(|exercise| Some(exercise.number) == wanted);
             assert!(exists, "{}", entry.name);
         }

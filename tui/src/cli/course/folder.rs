@@ -143,7 +143,7 @@ impl<'a> Folder<'a> {
 
     /// Returns a command for an exercise in this folder, ready to paste into a shell.
     pub(super) fn command(&self, verb: &str, exercise: &Exercise) -> String {
-        let program = self.catalog.program;
+        let program = &self.catalog.program;
         let mut command = format!("{program} course {verb} {}", exercise.number);
         let dir = self.is_explicit.then(|| self.root());
         for (option, path) in [("dir", dir), ("from", self.catalog.from.as_deref())] {

@@ -54,7 +54,7 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> anyhow::Result<()> {
         }
         text.push('\n');
     }
-    let program = catalog.program;
+    let program = &catalog.program;
     print(&format!(
         "{text}The chapters are those of DDIA's first edition. Work from the top, or begin at any chapter.\n\
          Commands take an exercise's number, name or place, such as 5.1. The times are estimates.\n\

@@ -7,7 +7,6 @@ use seedbed_course::{Answer, Grade, ProgramExercise, RunCount};
 use seedbed_programs::{Records, native};
 use seedbed_report::shell_word;
 
-use crate::cli::environment::keep;
 use crate::cli::output::tell;
 
 pub(super) fn grade(
@@ -29,7 +28,7 @@ pub(super) fn grade(
             "note: the program runs in real time, because {reason}"
         ));
     }
-    Ok(exercise.grade(keep(Records::running(program)), progress))
+    Ok(exercise.grade(&Records::running(program), progress))
 }
 
 /// Returns the arguments of `seedbed run` for the exercise's scenario and the learner's program.

@@ -52,7 +52,7 @@ pub(super) fn command(
     variant: Variant,
     seed: u64,
 ) -> String {
-    let (file, program) = (folder.read_answer(exercise).ok(), folder.catalog.program);
+    let (file, program) = (folder.read_answer(exercise).ok(), &folder.catalog.program);
     let command = match file.and_then(|it| exercise.grader.run_arguments(it.answer())) {
         Some(arguments) if verb == "lab" => format!("{program} explore {arguments}"),
         Some(arguments) => format!("{program} run {arguments}"),

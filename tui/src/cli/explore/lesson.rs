@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use anyhow::Error;
 use clap::Args;
-use seedbed_explain::lesson::Presentation;
 use seedbed_explain::lesson::{Story, anchors};
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Goal;
@@ -57,12 +56,12 @@ pub(in crate::cli) fn print_lesson(env: &Environment, options: &Options) -> anyh
         }
         return Ok(Exit::Done);
     }
-    let mut host = super::headless(env, &options.run, options.size)?;
+    let mut host = super::headless(variant.clone(), options.run.seed, options.size);
     if let Some(path) = &options.from {
         let name = path.display().to_string();
         let bytes = input::read_file(path, file::FILE_BYTES_MAX as u64, "a lesson")?;
         let text = encoding::decode(&name, &bytes)?;
-        host.set_lesson(Presentation::of(variant.text()).with_lesson(&name, &text)?);
+        host.set_lesson(variant.file().presentation().with_lesson(&name, &text)?);
     }
     host.seek(Goal::End);
     host.finish();

@@ -2,7 +2,6 @@
 
 use anyhow::Error;
 use clap::Args;
-use seedbed_explain::lesson::Presentation;
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Model;
 use seedbed_lab::theme::Theme;
@@ -42,10 +41,10 @@ impl LessonArgs {
         run: &RunArgs,
         theme: draw::Theme,
     ) -> anyhow::Result<Model> {
-        let mut host = super::headless(env, run, self.size)?;
+        let variant = super::read(env, &run.scenario.name)?;
+        let written = variant.file().presentation();
+        let mut host = super::headless(variant, run.seed, self.size);
         host.show_moment(self.moment).map_err(Error::msg)?;
-        let lab = host.model.lab.as_ref().expect("the run is open");
-        let written = Presentation::of(lab.branches.current().variant.text());
         if let (Some(_), Err(why)) = (written.answer, host.lesson_length()) {
             tell(&format!("This is the derived story, because {why}."));
         }

@@ -142,15 +142,14 @@ fn variant_of(exercise: &Exercise, simulation: &Simulation) -> anyhow::Result<Va
 }
 
 /// Opens the lab without a terminal, at the start of a run.
-fn headless(env: &Environment, run: &RunArgs, size: Size) -> anyhow::Result<Host> {
+fn headless(variant: Variant, seed: SeedArgs, size: Size) -> Host {
     let mut host = Host::new(
         Model::new(size, Theme::Dark, Parent::Shell),
         Box::new(Headless),
     );
-    let variant = read(env, &run.scenario.name)?;
-    let seed = watched_seed(run.seed, &variant);
+    let seed = watched_seed(seed, &variant);
     host.open(variant, seed, None);
-    Ok(host)
+    host
 }
 
 /// Returns the lab's state after seeking to virtual time `at` (or to the end) and pressing `keys`.
@@ -161,7 +160,7 @@ pub(super) fn model_after_keys(
     size: Size,
     keys: &str,
 ) -> anyhow::Result<Model> {
-    let mut host = headless(env, run, size)?;
+    let mut host = headless(read(env, &run.scenario.name)?, run.seed, size);
     host.seek(at.map_or(Goal::End, |at| Goal::Time(Instant::ZERO + at)));
     host.model.notice = None;
     host.press(keys).map_err(Error::msg)?;
@@ -171,19 +170,13 @@ pub(super) fn model_after_keys(
 
 /// Returns the seed of the run, and names that run in crash reports.
 fn watched_seed(seed: SeedArgs, variant: &Variant) -> u64 {
-    let seed = seed.or_of_file(variant.text());
+    let seed = seed.or_of_file(variant.file());
     crash::watch(variant.name(), seed);
     seed
 }
 
 fn read(env: &Environment, argument: &str) -> anyhow::Result<Variant> {
-    let source = env.find(argument)?;
-    let (text, _) = env.read(&source)?;
-    Ok(Variant::parse_among(
-        env.protocols_for(&source),
-        &source.name(),
-        &text,
-    )?)
+    Ok(Variant::new(env.read(&env.find(argument)?)?))
 }
 
 /// Creates a host for the terminal, with the user's preferences.
@@ -198,7 +191,7 @@ fn start(
     let mut model = Model::new(SMALLEST, theme, parent);
     model.preferences = file.preferences().clone();
     let mut host = Host::new(model, Box::new(Desktop));
-    host.program = env.program();
+    env.program().clone_into(&mut host.program);
     host.opens_panels = file.opens_panels;
     host.plays_moments = file.animates;
     Ok((host, file))

@@ -37,7 +37,7 @@ pub(super) fn print_story(
     let mut run = variant.open(Seed(seed), Keep::Everything);
     run.run_to_end();
     // The title may give the answer away, so it follows the lesson.
-    let topic = Topic::of(original.scenario(), original.text());
+    let topic = Topic::of(original.file());
     if settings.is_empty() {
         print_lesson(&topic, variant, &run)?;
     } else if !topic.lesson.subject.is_empty() {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use seedbed_explain::sweep::{Counter, Header, Reader, Repeat, Settings, Tally, Until, merge};
-use seedbed_model::file::Scenario;
+use seedbed_model::file::ScenarioFile;
 
 use super::file::{self, Entry, Lines};
 use super::runner::Runner;
@@ -210,7 +210,7 @@ fn has_several_versions(parts: &[Shard]) -> bool {
 /// replaces that file's lines with the new results.
 fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
     let first = &parts[0].header;
-    let (text, scenario) = find_scenario(env, parts).with_context(|| {
+    let ScenarioFile { text, scenario, .. } = find_scenario(env, parts).with_context(|| {
         format!(
             "their runs can't be compared, because {} can't be read here",
             first.scenario
@@ -261,9 +261,9 @@ fn update(env: &Environment, parts: &mut [Shard]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Finds the scenario that the files name, and returns it with its text. Searches the catalog, the
+/// Finds the scenario that the files name. Searches the catalog, the
 /// working directory and the folders that contain the files.
-fn find_scenario(env: &Environment, parts: &[Shard]) -> Option<(String, Scenario)> {
+fn find_scenario(env: &Environment, parts: &[Shard]) -> Option<ScenarioFile> {
     let name = &parts[0].header.scenario;
     let beside = parts
         .iter()

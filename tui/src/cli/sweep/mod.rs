@@ -36,12 +36,11 @@ use runner::Runner;
 /// Runs the sweep and prints the results.
 pub(super) fn sweep(env: &Environment, request: &Options) -> anyhow::Result<Exit> {
     request.check()?;
-    let source = env.find(&request.scenario.name)?;
-    let name = source.name();
-    let (text, scenario) = env.read_changed(&source, &request.settings.set)?;
+    let file = env.read_changed(&env.find(&request.scenario.name)?, &request.settings.set)?;
     if let Some(faults) = request.search.every_fault {
-        return search::every_fault(env, request, &text, &scenario, faults);
+        return search::every_fault(env, request, &file, faults);
     }
+    let (name, text, scenario) = (file.name, file.text, file.scenario);
     let mut header = Header::new(&name, &scenario, request.seeds(), request.until());
     header.shard = request.shard.unwrap_or(Shard::WHOLE);
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{anyhow, ensure};
 use seedbed_explain::search::Finding;
 use seedbed_explain::search::every_fault::EveryFault;
-use seedbed_model::file::{self, Scenario};
+use seedbed_model::file::ScenarioFile;
 use seedbed_sim::Seed;
 
 use super::Options;
@@ -17,22 +17,19 @@ use crate::cli::output::{print, print_as};
 use crate::cli::progress;
 use crate::cli::workers::Many;
 
-/// Runs `--every-fault` on a scenario whose file has `text`.
+/// Runs `--every-fault`.
 pub(super) fn every_fault(
     env: &Environment,
     request: &Options,
-    text: &str,
-    scenario: &Scenario,
+    file: &ScenarioFile,
     faults: u8,
 ) -> anyhow::Result<Exit> {
-    let name = &request.scenario.name;
+    let (name, scenario) = (&request.scenario.name, &file.scenario);
     ensure!(
         request.seeds.is_none_or(|seeds| seeds.count() == 1),
         "--every-fault takes one seed, as in --seeds 7..8"
     );
-    let seed = request
-        .seeds
-        .map_or_else(|| file::seed_of(text), |seeds| Seed(seeds.from));
+    let seed = request.seeds.map_or(file.seed, |seeds| Seed(seeds.from));
     let search = EveryFault::new(scenario, seed)
         .map_err(|why| anyhow!("{name}: --every-fault {why}; use --hunt for this scenario"))?;
     ensure!(

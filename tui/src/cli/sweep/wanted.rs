@@ -30,7 +30,7 @@ impl Wanted {
                 error.to_string().trim_start_matches("error: ").trim_end()
             )
         })?;
-        let mut env = Environment::from(env.base);
+        let mut env = Environment::from(env.base.clone());
         line.configure(&mut env)?;
         let Some(Command::Sweep(request)) = line.command else {
             unreachable!("the command is a sweep");
@@ -43,7 +43,7 @@ impl Wanted {
     pub(super) fn check(&self, paths: &[PathBuf]) -> anyhow::Result<()> {
         let Self { env, request } = self;
         let source = env.find(&request.scenario.name)?;
-        let (_, scenario) = env.read_changed(&source, &request.settings.set)?;
+        let scenario = env.read_changed(&source, &request.settings.set)?.scenario;
         let header = Header::new(&source.name(), &scenario, request.seeds(), request.until());
         let program = under_test(env, &scenario)?;
         for path in paths {

@@ -20,7 +20,7 @@ use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_explain::search::why;
 use seedbed_explain::sweep::{Header, Line, SeedResult, Seeds, Tally, Until};
-use seedbed_model::file::{self, Scenario};
+use seedbed_model::file::{Scenario, ScenarioFile};
 use seedbed_programs::{Event, Problem, Record, Records, Tier};
 use seedbed_report::{Report, run_command, shell_word};
 use seedbed_session::{self as session, Keep, Session};
@@ -62,21 +62,22 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
         tier == Tier::Exact || !arguments.nemesis.contains(&Nemesis::Power),
         "--nemesis power needs the exact tier"
     );
-    let scenario = file::parse_among(env.protocols(), SCENARIO_FILE, &text)?;
+    let file = ScenarioFile::read(env.protocols().clone(), SCENARIO_FILE, &text)?;
+    let scenario = &file.scenario;
     let parent = folder::prepare(&arguments.store, &arguments.workload)?;
 
     if arguments.hunt {
-        return hunt::hunt(env, &scenario, &parent, &arguments);
+        return hunt::hunt(env, scenario, &parent, &arguments);
     }
     let seeds = arguments.seed_range();
     let swept = seeds
-        .map(|it| sweep(env, &scenario, it, &arguments))
+        .map(|it| sweep(env, scenario, it, &arguments))
         .transpose()?;
     let seed = swept
         .as_ref()
         .map_or(arguments.seed.or_default(), |(_, worst)| worst.seed);
     crash::watch(SCENARIO_FILE, seed);
-    let (session, run) = run(env, &scenario, seed);
+    let (session, run) = run(env, scenario, seed);
     let mut report = session.report();
     ensure!(
         run.exit != Exit::Undecided || has_started(&run.record),
@@ -85,7 +86,7 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
     );
     let path = folder::reserve(&parent)?;
     report.scenario = path.join(SCENARIO_FILE).display().to_string();
-    report.warnings.extend(file::warnings(&text, &scenario));
+    report.warnings.extend(file.warnings());
     if swept.is_none() {
         let idle = idle_nemeses(&report);
         report.warnings.extend(idle);
@@ -93,7 +94,7 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
     program::check_repetition(&mut report, &run.record);
     if tier == Tier::Recorded {
         // Without the program, commands replay the record that lies beside the scenario.
-        report.program = env.base.program();
+        env.base.program().clone_into(&mut report.program);
     }
     let open = || {
         session::open(
@@ -103,8 +104,8 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
             Keep::Everything,
         )
     };
-    let lab = run_command(report.program, "explore", &report.scenario, seed);
-    why::explain(&mut report, &scenario, &open, &lab);
+    let lab = run_command(&report.program, "explore", &report.scenario, seed);
+    why::explain(&mut report, scenario, &open, &lab);
     let results = results_json(&report.to_json(), run.exit, Some(&path));
     let contents = Contents {
         scenario: &text,
@@ -242,7 +243,7 @@ fn report_text(env: &Environment, report: &Report, path: &Path, arguments: &Argu
         report.to_short_text(width)
     };
     let mut add = |label: &str, line: &str| text += &format!("{label:<10}{line}\n");
-    let command = |name| run_command(report.program, name, &report.scenario, report.seed);
+    let command = |name| run_command(&report.program, name, &report.scenario, report.seed);
     if arguments.layout.details {
         add("replay", &command("explore"));
     }

@@ -150,7 +150,7 @@ pub struct Shrunk {
     pub is_least: bool,
     /// The first part of the command in the file's header. By default, it starts the program that
     /// defines the scenario's protocol.
-    pub program: &'static str,
+    pub program: String,
     /// Whether the search stopped because its work reached the limit.
     has_spent_budget: bool,
     /// The kind of incident in the original run, if the shrunk run has no incident of that kind.
@@ -319,7 +319,7 @@ pub fn shrink(
     let runs = lab.runs_before_stop();
     Ok(Shrunk {
         after: if is_whole { before } else { size(&smallest) },
-        program: Protocols::of(&smallest).program(),
+        program: Protocols::of(&smallest).program().to_owned(),
         scenario: match lab.cures {
             Some(_) => expecting_a_fix(smallest),
             None => expecting_its_violations(smallest, seed, lab),

@@ -5,6 +5,7 @@
 
 use seedbed_checkers::checkers::{CheckId, ExpectedVerdict};
 use seedbed_checkers::history::Function;
+use seedbed_model::file::ScenarioFile;
 use seedbed_model::file::model::Scenario;
 use seedbed_model::file::{Protocols, edit, write};
 use seedbed_report::Report;
@@ -48,8 +49,10 @@ impl Test<'_> {
     pub(super) fn first_failing_cure(&self, scenario: &Scenario) -> Option<(&[String], String)> {
         let text = write(&expecting_a_fix(scenario.clone()));
         for cure in self.cures {
-            let report = match edit::apply_among(Protocols::of(scenario), "", &text, cure) {
-                Ok((_, cured)) => (self.run)(&cured),
+            let report = match edit::apply(&Protocols::of(scenario), "", &text, cure) {
+                Ok(ScenarioFile {
+                    scenario: cured, ..
+                }) => (self.run)(&cured),
                 Err(error) => return Some((cure, error.summary())),
             };
             match report {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use seedbed_model::file::{Comments, write_with_seed};
+use seedbed_model::file::{Comments, write_run};
 use seedbed_report::with_settings;
 use serde::Serialize;
 
@@ -101,7 +101,7 @@ impl Shrunk {
                 _ => head.push(text.clone()),
             }
         }
-        write_with_seed(&self.scenario, &Comments { head, parts }, self.seed)
+        write_run(&self.scenario, &Comments { head, parts }, self.seed)
     }
 
     /// Returns a human-readable account of the violation and its reasons.

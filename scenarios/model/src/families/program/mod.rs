@@ -118,8 +118,8 @@ impl Family for Settings {
         Some(self)
     }
 
-    fn attach(&mut self, protocols: Protocols) {
-        self.host.protocols = protocols;
+    fn attach(&mut self, protocols: &Protocols) {
+        self.host.protocols = protocols.clone();
     }
 
     fn begin_run(&mut self, seed: Seed) {

@@ -208,7 +208,7 @@ impl Family for Settings {
         unused::add(self, scenario, unused);
     }
 
-    fn read_parts(&mut self, pass: &mut Pass<'_>, protocols: Protocols) -> bool {
+    fn read_parts(&mut self, pass: &mut Pass<'_>, protocols: &Protocols) -> bool {
         read::read(self, pass, protocols)
     }
 

@@ -25,7 +25,7 @@ pub(super) const RECORDS_MAX: u32 = 100_000;
 const NAME_BYTES_MAX: usize = 48;
 
 /// Reads all parts, and returns whether their nodes are known.
-pub(super) fn read(settings: &mut Settings, pass: &mut Pass<'_>, protocols: Protocols) -> bool {
+pub(super) fn read(settings: &mut Settings, pass: &mut Pass<'_>, protocols: &Protocols) -> bool {
     fields::cluster(pass, settings);
     let cluster = pass.table().expect("the cluster is being read");
     let listed = pass.given("services");

@@ -143,7 +143,7 @@ struct VersionFiles {
 
 impl Files for VersionFiles {
     fn read(&self, path: &str) -> Result<Option<String>, Error> {
-        match self.folder {
+        match &self.folder {
             Some(folder) => folder.read(path).map_err(Error::new),
             None => self.texts.read(path),
         }
@@ -155,7 +155,7 @@ impl Files for VersionFiles {
 }
 
 /// Reads a schema. It has no versions if any of them is invalid.
-pub(super) fn read(table: &Table<'_>, name: &str, protocols: Protocols) -> Schema {
+pub(super) fn read(table: &Table<'_>, name: &str, protocols: &Protocols) -> Schema {
     let mut schema = standard();
     name.clone_into(&mut schema.name);
     schema.codecs = protocols.codecs();
@@ -210,7 +210,7 @@ fn read_version(
     table: &Table<'_>,
     format: Format,
     root: Option<(&Value<'_>, &str)>,
-    protocols: Protocols,
+    protocols: &Protocols,
 ) -> Option<Definition> {
     version_fields(&mut Pass::reading(table), None, format);
     let folder = protocols.folder();
@@ -246,7 +246,7 @@ fn read_version(
     let texts = texts.map(|(path, it)| Some(((*path).into(), it.text(FILE_BYTES_MAX)?.into())));
     let files = VersionFiles {
         texts: texts.collect::<Option<_>>()?,
-        folder: folder.filter(|_| text.is_none()),
+        folder: folder.filter(|_| text.is_none()).cloned(),
     };
     if text.is_none() && folder.is_none() {
         main.fail(

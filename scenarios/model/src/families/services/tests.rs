@@ -8,7 +8,7 @@ const API: &str = "[cluster.services.api]\nhandlers.get = [\"compute\"]\n";
 const EXAMPLE: &str = include_str!("../../file/examples/services.toml");
 
 fn protocols() -> Protocols {
-    Protocols::BUILT_IN.with_folder("here", |path| {
+    Protocols::BUILT_IN.with_folder("here".as_ref(), |path| {
         let text = match &*path.replace('\\', "/") {
             "here/v1/acme/person.proto" => "syntax = \"proto3\";\r\nimport \"shared/name.proto\";\r\nimport \"google/protobuf/timestamp.proto\";\r\nmessage Person { Name name = 1; }\r\n",
             "here/v1/shared/name.proto" => "syntax = \"proto3\";\nmessage Name { string first = 1; }\n",
@@ -19,8 +19,13 @@ fn protocols() -> Protocols {
     })
 }
 
+fn read(text: &str) -> file::ScenarioFile {
+    file::ScenarioFile::read(protocols(), "t.toml", text)
+        .unwrap_or_else(|errors| panic!("{errors}"))
+}
+
 fn parse(text: &str) -> Scenario {
-    file::parse_among(protocols(), "t.toml", text).unwrap_or_else(|errors| panic!("{errors}"))
+    read(text).scenario
 }
 
 /// Checks that a file has one error, which begins at `«`, ends at `»` and contains `phrase`.
@@ -148,10 +153,7 @@ fn a_written_or_inlined_scenario_needs_no_files() {
         let text = format!("{HEAD}{API}[cluster.schemas.s]\n{versions}\n");
         assert!(file::parse("t.toml", &text).is_err());
         let scenario = parse(&text);
-        for text in [
-            file::write(&scenario),
-            file::with_files_inlined(&text, &scenario),
-        ] {
+        for text in [file::write(&scenario), read(&text).standalone_text()] {
             assert_eq!(file::parse("t.toml", &text), Ok(scenario.clone()), "{text}");
         }
     }
@@ -173,11 +175,11 @@ fn every_simplification_leaves_a_scenario_that_can_be_written() {
 
 #[test]
 fn settings_without_effect_get_a_warning() {
-    assert_eq!(file::warnings(EXAMPLE, &parse(EXAMPLE)), [""; 0]);
+    assert_eq!(read(EXAMPLE).warnings(), [""; 0]);
     let text = format!(
         "{HEAD}{API}jitter = false\ntimeout = \"2s\"\n[cluster.brokers.b]\npartitions = 2\n"
     );
-    let warnings = file::warnings(&text, &parse(&text));
+    let warnings = read(&text).warnings();
     let names = Vec::from_iter(warnings.iter().filter_map(|it| it.split('`').nth(1)));
     assert_eq!(
         names,
@@ -197,11 +199,23 @@ fn assignments_add_parts_and_describe_nodes() {
         "services.shop.handlers.log=[\"write cache\"]",
         "consumers.auditing=",
     ];
-    let (_, changed) = edit::apply("t.toml", EXAMPLE, &assignments.map(str::to_owned)).unwrap();
+    let changed = edit::apply(
+        &Protocols::BUILT_IN,
+        "t.toml",
+        EXAMPLE,
+        &assignments.map(str::to_owned),
+    )
+    .unwrap()
+    .scenario;
     let cache = changed.replicas.iter().find(|it| it.name == "cache");
     assert_eq!(cache.unwrap().service_time.as_nanos(), 1_000_000);
     assert!(!file::write(&changed).contains("auditing"));
-    let misspelt = edit::apply("t.toml", EXAMPLE, &["services.shp.retries=1".to_owned()]);
+    let misspelt = edit::apply(
+        &Protocols::BUILT_IN,
+        "t.toml",
+        EXAMPLE,
+        &["services.shp.retries=1".to_owned()],
+    );
     let error = misspelt.unwrap_err().to_string();
     assert!(
         error.contains("`cluster.services.shop.retries`?"),
@@ -211,7 +225,7 @@ fn assignments_add_parts_and_describe_nodes() {
 
 #[test]
 fn the_lab_lists_the_settings_of_each_part() {
-    let options = edit::options(&format!("{HEAD}{API}"));
+    let options = edit::options(&Protocols::BUILT_IN, &format!("{HEAD}{API}"));
     let current = |path| Some(&*options.iter().find(|it| it.path == path)?.current);
     assert_eq!(current("services.api.retries"), Some("0"));
     assert_eq!(current("services.api.hedge"), Some("not set"));

@@ -20,7 +20,7 @@ const NOT_A_SETTING: &str = "a timed change can set only the cluster, its nodes 
 pub(in crate::file) fn resolve(
     scenario: &mut Scenario,
     changes: Vec<LocatedChange>,
-    (protocols, text): (Protocols, &str),
+    (protocols, text): (&Protocols, &str),
     problems: &Problems,
 ) {
     let mut current = None;
@@ -55,7 +55,7 @@ pub fn base_text(text: &str) -> String {
 
 /// Applies `assignments` to `text`, and checks the result against the initial scenario.
 fn next_configuration(
-    protocols: Protocols,
+    protocols: &Protocols,
     start: &Scenario,
     text: &mut String,
     assignments: &[String],
@@ -75,15 +75,16 @@ fn next_configuration(
             "a running cluster cannot change its profile or `config`; {ADVICE}"
         ));
     }
-    let edited = edit::apply_among(protocols.built_in(), "", text, assignments);
-    let (edited, next) = edited.map_err(|it| it.summary())?;
+    let edited = edit::apply(&protocols.built_in(), "", text, assignments);
+    let edited = edited.map_err(|error| error.summary())?;
+    let next = edited.scenario;
     if let Some(what) = fixed_setting(start, &next) {
         return Err(format!("a running cluster cannot change {what}; {ADVICE}"));
     }
     if !has_same_timeline(start, &next) || !next.changes.is_empty() {
         return Err(NOT_A_SETTING.to_owned());
     }
-    *text = edited;
+    *text = edited.text;
     Ok(Scenario {
         duration: next.duration,
         replicas: next.replicas,

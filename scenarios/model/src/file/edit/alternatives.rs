@@ -100,7 +100,7 @@ fn settings(text: &str, scenario: &Scenario) -> Vec<Setting> {
     };
     let expanded = expanded(&stated, scenario, 0);
     let mut settings: Vec<Setting> = Vec::new();
-    for (table, fields) in applicable_fields(Protocols::of(scenario), &expanded) {
+    for (table, fields) in applicable_fields(&Protocols::of(scenario), &expanded) {
         for field in fields {
             let path = child(&table, field.name);
             let is_stated = get(&stated, &path).is_some();

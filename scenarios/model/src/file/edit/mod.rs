@@ -25,10 +25,10 @@ use seedbed_text::visible;
 use super::near::quoted;
 use super::settings::document::{Action, Editor};
 use super::settings::{self, Place, Settings, Unknown};
-use super::{Protocols, Scenario, ScenarioErrors, parse_among};
+use super::{Protocols, ScenarioErrors, ScenarioFile};
 
 pub use alternatives::{Alternative, alternatives};
-pub use options::{options, options_among};
+pub use options::options;
 
 /// The error returned when assignments cannot be applied.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -65,30 +65,18 @@ impl EditError {
     }
 }
 
-/// Applies assignments to the text of a scenario, and returns the new text and the parsed scenario.
-/// `name` is the file name used in errors.
+/// Applies assignments to the text of a scenario that may name any of `protocols`, and returns the new
+/// file. `text` itself need not be valid.
 ///
 /// # Errors
 /// Returns an error if an assignment is malformed or names no setting, or if the result is not a
 /// valid scenario.
 pub fn apply(
+    protocols: &Protocols,
     name: &str,
     text: &str,
     assignments: &[String],
-) -> Result<(String, Scenario), EditError> {
-    apply_among(Protocols::BUILT_IN, name, text, assignments)
-}
-
-/// Like [`apply`], but for a file that may use any of `protocols`.
-///
-/// # Errors
-/// Returns the same errors as [`apply`].
-pub fn apply_among(
-    protocols: Protocols,
-    name: &str,
-    text: &str,
-    assignments: &[String],
-) -> Result<(String, Scenario), EditError> {
+) -> Result<ScenarioFile, EditError> {
     let assignments = assignments.iter().map(|typed| Assignment::parse(typed));
     let mut assignments = assignments.collect::<Result<Vec<_>, _>>()?;
     apply_parsed(protocols, name, text, &mut assignments)
@@ -96,23 +84,23 @@ pub fn apply_among(
 
 /// Like [`apply`], but also replaces each short path in `assignments` with the full path.
 pub fn apply_parsed(
-    protocols: Protocols,
+    protocols: &Protocols,
     name: &str,
     text: &str,
     assignments: &mut [Assignment],
-) -> Result<(String, Scenario), EditError> {
-    let settings = Settings::among(protocols, text);
+) -> Result<ScenarioFile, EditError> {
+    let settings = Settings::of(protocols, text);
     let places: Vec<_> = assignments.iter().map(|it| it.place(&settings)).collect();
     let editor = Editor::new(protocols, text, places.iter().flatten().cloned().collect());
     let Some(mut editor) = editor.filter(|_| !assignments.is_empty()) else {
         // If the text is not valid TOML, the reader reports the position of the error.
-        return Ok((text.to_owned(), parse_among(protocols, name, text)?));
+        return Ok(ScenarioFile::read(protocols.clone(), name, text)?);
     };
     for (index, (assignment, place)) in assignments.iter_mut().zip(places).enumerate() {
         let place = match place {
             // An earlier assignment may have introduced the setting.
             Err(_) if index > 0 => {
-                assignment.place(&Settings::among(protocols, &editor.document.to_string()))?
+                assignment.place(&Settings::of(protocols, &editor.document.to_string()))?
             }
             place => place?,
         };
@@ -127,15 +115,16 @@ pub fn apply_parsed(
     }
     let text = editor.document.to_string();
     let changes: Vec<String> = assignments.iter().map(Assignment::to_string).collect();
-    let scenario = parse_among(
-        protocols,
+    let mut file = ScenarioFile::read(
+        protocols.clone(),
         &format!("{name} with {}", changes.join(", ")),
         &text,
     )
     .map_err(|errors| {
         errors.with_default_help(&|it| other_table(text.get(..it.span.start)?, assignments))
     })?;
-    Ok((text, scenario))
+    name.clone_into(&mut file.name);
+    Ok(file)
 }
 
 /// Returns the name of the numbered table in which `text` ends, unless an assignment targets tables

@@ -56,15 +56,10 @@ const DETAILED_MAX: usize = 6;
 
 /// Returns the settings that apply to a scenario, whether or not its file specifies them. The
 /// result is empty if the file is invalid.
-pub fn options(text: &str) -> Vec<SettingView> {
-    options_among(Protocols::BUILT_IN, text)
-}
-
-/// Like [`options`], but for a file that may use any of `protocols`.
-pub fn options_among(protocols: Protocols, text: &str) -> Vec<SettingView> {
+pub fn options(protocols: &Protocols, text: &str) -> Vec<SettingView> {
     let read = |text: &str| {
         Some((
-            parse_among(protocols, "", text).ok()?,
+            parse_among(protocols.clone(), "", text).ok()?,
             text.parse::<DocumentMut>().ok()?,
         ))
     };
@@ -116,7 +111,7 @@ pub fn options_among(protocols: Protocols, text: &str) -> Vec<SettingView> {
         let is_plain = |it: &SettingView| {
             it.path.starts_with("cluster.") && it.path != "cluster.replicas" || it.path == "settle"
         };
-        let mut plain = options_among(protocols, &write(&scenario));
+        let mut plain = options(protocols, &write(&scenario));
         plain.retain(|it| {
             is_plain(it) && it.path != "cluster.protocol" && !it.path.starts_with("cluster.model")
         });
@@ -215,7 +210,7 @@ pub(super) fn expanded(stated: &DocumentMut, scenario: &Scenario, nodes_max: usi
 }
 
 /// Returns the fields of a file that can be set on their own.
-pub(super) fn applicable_fields(protocols: Protocols, document: &DocumentMut) -> Tables {
+pub(super) fn applicable_fields(protocols: &Protocols, document: &DocumentMut) -> Tables {
     let text = document.to_string();
     let paths = table_paths(&text);
     let mut tables = Tables::from_iter(paths.values().map(|it| (it.clone(), Vec::new())));

@@ -305,7 +305,7 @@ pub fn changes<M: Clone>(model: &M, base: &M, declare: Declare<'_, M>) -> Writte
 pub fn assign<M>(fields: &[(&str, String)], model: &mut M, declare: Declare<'_, M>) {
     let text = String::from_iter(fields.iter().map(|(name, it)| format!("{name} = {it}\n")));
     // A model that was built in code may hold a value that no file can. That field stays as it is.
-    super::parse_with("", &text, "a table", |table| {
+    super::read_toml("", &text, "a table", |table| {
         declare(&mut Pass::reading(&table), model);
         Some(())
     })

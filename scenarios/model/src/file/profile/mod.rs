@@ -26,7 +26,6 @@ use super::{Protocols, REPLICAS_MAX, TEXT_BYTES_MAX};
 
 pub(super) use merge::{merge, parse};
 pub(super) use text::{existing_path, inline_config, options};
-pub use text::{standalone, write_plain};
 
 /// The fields of `[cluster]` that describe a real system.
 pub(super) const FIELDS: [&str; 5] = [
@@ -71,7 +70,7 @@ pub(super) fn profile_fields(pass: &mut Pass<'_>) {
 impl System {
     /// Returns the system of a valid file, if it has one.
     #[doc(hidden)]
-    pub fn of(protocols: Protocols, text: &str) -> Option<Self> {
+    pub fn of(protocols: &Protocols, text: &str) -> Option<Self> {
         Self::read(
             DeTable::parse(text).ok()?.get_ref(),
             protocols,
@@ -82,7 +81,7 @@ impl System {
     /// Returns `None` if the file has no `like`, or after reporting an error.
     pub(super) fn read(
         tree: &DeTable<'_>,
-        protocols: Protocols,
+        protocols: &Protocols,
         problems: &Problems,
     ) -> Option<Self> {
         let cluster = tree.get("cluster")?;
@@ -195,7 +194,7 @@ fn texts<'a>(cluster: &Table<'a>, field: &'static str) -> Vec<(Value<'a>, &'a st
     items.into_iter().flatten().filter_map(with_text).collect()
 }
 
-fn read_file(value: &Value<'_>, name: &str, protocols: Protocols, config: &mut Config) {
+fn read_file(value: &Value<'_>, name: &str, protocols: &Protocols, config: &mut Config) {
     let Some(folder) = protocols.folder() else {
         return value.fail(
             "names a file, but none can be read here",

@@ -8,17 +8,36 @@ use toml_edit::{DocumentMut, InlineTable, Item, Value, value};
 
 use super::System;
 use crate::file::settings::Place;
-use crate::file::{self, Comments, Protocols, Scenario};
+use crate::file::{self, Comments, Protocols, ScenarioFile};
 
 const COMMENT_COLUMNS: usize = 98;
 
-/// Like [`with_files_inlined`](file::with_files_inlined), but also replaces `config_files` with
-/// their translated values and the names of the settings that are not modelled.
-pub fn standalone(protocols: Protocols, text: &str, scenario: &Scenario) -> String {
-    inline_config(protocols, text).unwrap_or_else(|| file::with_files_inlined(text, scenario))
+impl ScenarioFile {
+    /// Returns the text with the contents of the files that it refers to, so that it stands alone.
+    /// `config_files` are replaced with their translated values and the names of the settings that
+    /// are not modelled.
+    pub fn standalone_text(&self) -> String {
+        inline_config(&self.protocols, &self.text)
+            .or_else(|| self.scenario.family().inline_files(&self.text))
+            .unwrap_or_else(|| self.text.clone())
+    }
+
+    /// Writes the scenario with plain settings only. A comment says what became of each setting of a
+    /// real system.
+    pub fn plain_text(&self) -> String {
+        let mut comment = String::new();
+        let system = System::of(&self.protocols, &self.text);
+        for (treatment, names) in system.iter().flat_map(System::listing) {
+            let line = format!("{treatment}: {}", names.join(", "));
+            let line = visible::line(&line);
+            let lines = wrap(&line, COMMENT_COLUMNS);
+            comment.extend(lines.iter().map(|line| format!("# {line}\n")));
+        }
+        comment + &file::write_run(&self.scenario, &Comments::default(), self.seed)
+    }
 }
 
-pub(in crate::file) fn inline_config(protocols: Protocols, text: &str) -> Option<String> {
+pub(in crate::file) fn inline_config(protocols: &Protocols, text: &str) -> Option<String> {
     let system = System::of(protocols, text)?;
     let mut document: DocumentMut = text.parse().ok()?;
     let cluster = document["cluster"].as_table_like_mut()?;
@@ -57,21 +76,6 @@ fn typed(text: &str) -> Value {
         .ok()
         .filter(|it: &Value| it.is_integer() || it.is_bool());
     parsed.unwrap_or_else(|| text.into())
-}
-
-/// Writes a scenario with plain settings only. A comment says what became of each setting of a real
-/// system. `scenario` must be the result of parsing `text`.
-pub fn write_plain(protocols: Protocols, text: &str, scenario: &Scenario) -> String {
-    let mut comment = String::new();
-    for (treatment, names) in System::of(protocols, text).iter().flat_map(System::listing) {
-        let line = format!("{treatment}: {}", names.join(", "));
-        comment.extend(
-            wrap(&visible::line(&line), COMMENT_COLUMNS)
-                .iter()
-                .map(|it| format!("# {it}\n")),
-        );
-    }
-    comment + &file::write_with_seed(scenario, &Comments::default(), file::seed_of(text))
 }
 
 impl System {

@@ -28,12 +28,12 @@ pub(crate) struct Editor<'a> {
 impl<'a> Editor<'a> {
     /// Creates an editor, or returns `None` if the text is not valid TOML.
     pub(crate) fn new(
-        protocols: Protocols,
+        protocols: &Protocols,
         original: &'a str,
         planned: Vec<Place>,
     ) -> Option<Self> {
         Some(Self {
-            protocols,
+            protocols: protocols.clone(),
             original,
             document: original.parse().ok()?,
             planned,
@@ -43,19 +43,19 @@ impl<'a> Editor<'a> {
     /// Applies one edit, first adding any tables that it needs. An error is a single-line message.
     pub(crate) fn edit(&mut self, Place(path): &Place, action: &Action) -> Result<(), String> {
         if path[0] == "node" && (path.len() > 1 || matches!(action, Action::Append(_))) {
-            implicit::list_nodes(self.protocols, &mut self.document);
+            implicit::list_nodes(&self.protocols, &mut self.document);
         }
         if let [array, name, _, ..] = &path[..]
             && array == "node"
         {
-            implicit::add_node(self.protocols, &mut self.document, name);
+            implicit::add_node(&self.protocols, &mut self.document, name);
         }
         let Some((ends, field)) = links::split(path) else {
             let existing = profile::existing_path(&self.document, path);
             return self.edit_path(existing.as_ref().unwrap_or(path), action);
         };
         if !matches!(action, Action::Remove) {
-            links::add_missing(self.protocols, &mut self.document, self.original, ends)?;
+            links::add_missing(&self.protocols, &mut self.document, self.original, ends)?;
         }
         let indices = links::indices(&self.document, ends);
         if indices.is_empty() {

@@ -12,7 +12,7 @@ use crate::file::model::Replica;
 use crate::file::{Protocols, REPLICAS_MAX, disk, engine, fields, link, routing};
 
 /// Replaces `replicas = 3` with a `[[node]]` for each replica.
-pub(crate) fn list_nodes(protocols: Protocols, document: &mut DocumentMut) {
+pub(crate) fn list_nodes(protocols: &Protocols, document: &mut DocumentMut) {
     let Some(names) = numbered_replicas(protocols, document) else {
         return;
     };
@@ -35,7 +35,7 @@ pub(crate) fn list_nodes(protocols: Protocols, document: &mut DocumentMut) {
     document.insert("node", Item::ArrayOfTables(nodes));
 }
 
-fn numbered_replicas(protocols: Protocols, document: &DocumentMut) -> Option<Vec<String>> {
+fn numbered_replicas(protocols: &Protocols, document: &DocumentMut) -> Option<Vec<String>> {
     let cluster = document.get("cluster")?;
     let count = usize::try_from(cluster.get("replicas")?.as_integer()?).ok()?;
     if count > REPLICAS_MAX || document.get("node").is_some_and(|it| it.get(0).is_some()) {
@@ -47,7 +47,7 @@ fn numbered_replicas(protocols: Protocols, document: &DocumentMut) -> Option<Vec
 }
 
 /// Adds a `[[node]]` for a replica that follows from the protocol's settings, unless it has one.
-pub(super) fn add_node(protocols: Protocols, document: &mut DocumentMut, name: &str) {
+pub(super) fn add_node(protocols: &Protocols, document: &mut DocumentMut, name: &str) {
     let protocol = standard_protocol(protocols, document);
     if protocol.is_some_and(|it| it.family().derived_replicas().is_some())
         && get(document, &["node", name].map(str::to_owned)).is_none()
@@ -59,7 +59,7 @@ pub(super) fn add_node(protocols: Protocols, document: &mut DocumentMut, name: &
     }
 }
 
-fn standard_protocol(protocols: Protocols, document: &DocumentMut) -> Option<Protocol> {
+fn standard_protocol(protocols: &Protocols, document: &DocumentMut) -> Option<Protocol> {
     let cluster = document.get("cluster")?;
     let profile = text_of(cluster, "like").and_then(Profile::find);
     let name = text_of(cluster, "protocol").or(profile.as_ref().map(Profile::protocol))?;
@@ -119,7 +119,7 @@ pub(crate) fn expand(document: &DocumentMut, path: &[String], planned: &[Place])
 
 /// Returns the default of a field that has a shorthand, in the cluster, the network or a disk.
 pub(crate) fn default_of(document: &DocumentMut, field: &str) -> Option<Value> {
-    let protocol = standard_protocol(Protocols::BUILT_IN, document);
+    let protocol = standard_protocol(&Protocols::BUILT_IN, document);
     let mut replica = protocol.map_or_else(Replica::standard, |it| it.family().standard_replica());
     let defaults = fields::written(|pass| {
         let form = routing::routing(fields::Scope::new(Span::MAX));

@@ -32,7 +32,7 @@ pub(crate) fn indices(document: &DocumentMut, [one, other]: [&str; 2]) -> Vec<us
 /// Adds a table for each direction that has none. The table repeats the properties that already
 /// apply to the link, such as the delay between its sites.
 pub(super) fn add_missing(
-    protocols: Protocols,
+    protocols: &Protocols,
     document: &mut DocumentMut,
     original: &str,
     [one, other]: [&str; 2],
@@ -44,8 +44,8 @@ pub(super) fn add_missing(
     }
     // Earlier edits may have left the file temporarily invalid, until a later edit completes the
     // change.
-    let scenario = parse_among(protocols, "", &document.to_string())
-        .or_else(|_| parse_among(protocols, "", original))
+    let scenario = parse_among(protocols.clone(), "", &document.to_string())
+        .or_else(|_| parse_among(protocols.clone(), "", original))
         .map_err(|_| "expected a valid scenario")?;
     let (ones, others) = (members(&scenario, one)?, members(&scenario, other)?);
     let forward = spec(&scenario, &ones, &others);

@@ -104,13 +104,7 @@ const COMPARED_MAX: usize = 5_000;
 
 impl Settings {
     /// Returns the settings of a valid scenario file.
-    pub fn of(text: &str) -> Self {
-        Self::among(Protocols::BUILT_IN, text)
-    }
-
-    /// Like [`of`](Self::of), but for a file that may use any of `protocols`.
-    #[doc(hidden)]
-    pub fn among(protocols: Protocols, text: &str) -> Self {
+    pub fn of(protocols: &Protocols, text: &str) -> Self {
         // An empty `[network]` table is equivalent to having none, but adding one makes the reader
         // request the table's fields.
         let network = "\n[network]\n";
@@ -338,7 +332,7 @@ pub fn change<'a>(text: &str, changes: impl IntoIterator<Item = (&'a Place, &'a 
     let changes: Vec<_> = changes.into_iter().collect();
     let planned = changes.iter().map(|(place, _)| (*place).clone()).collect();
     let mut editor =
-        Editor::new(Protocols::BUILT_IN, text, planned).expect("the file was read before");
+        Editor::new(&Protocols::BUILT_IN, text, planned).expect("the file was read before");
     for (place, value) in changes {
         let value = value.parse().expect("the value was read before");
         editor

@@ -1,7 +1,7 @@
 //! Tests the comments in files produced by the scenario writer.
 
 use super::{SMALL, read};
-use crate::file::{Comments, Part, write_with};
+use crate::file::{Comments, Part, write_run};
 
 #[test]
 fn comments_stand_before_what_they_are_about_and_change_nothing() {
@@ -14,7 +14,7 @@ fn comments_stand_before_what_they_are_about_and_change_nothing() {
             (Part::Link(1), "the sea".to_owned()),
         ],
     };
-    let text = write_with(&scenario, &comments);
+    let text = write_run(&scenario, &comments, seedbed_sim::Seed(1));
     assert!(
         text.starts_with("# One line.\n#\n# Another.\n\nschema = 1\n"),
         "{text}"

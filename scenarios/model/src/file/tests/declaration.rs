@@ -7,7 +7,7 @@ use crate::file::diagnostic::Grammar;
 use crate::file::fields::{self, Pass, Shape, fields, form};
 use crate::file::format::Format;
 use crate::file::reader::Table;
-use crate::file::{parse_with, reference, schema};
+use crate::file::{read_toml, reference, schema};
 
 fn kettle(pass: &mut Pass<'_>, litres: &mut u32) {
     fields!(pass, "kettle" {
@@ -19,7 +19,7 @@ fn kettle(pass: &mut Pass<'_>, litres: &mut u32) {
 #[test]
 fn one_declaration_reads_validates_writes_and_documents_a_field() {
     let read = |text| {
-        parse_with("k.toml", text, "a kettle", |it| {
+        read_toml("k.toml", text, "a kettle", |it| {
             fields::read(&it, 2, &kettle)
         })
     };

@@ -36,7 +36,7 @@ pub(super) fn grammar_of(name: &str, text: &str) -> Grammar {
     if let Err(errors) = parse(name, text) {
         panic!("{errors}");
     }
-    Grammar::of(Protocols::BUILT_IN, text).0
+    Grammar::of(&Protocols::BUILT_IN, text).0
 }
 
 /// The path to a table or a field, made up of keys and array indexes.

@@ -9,7 +9,7 @@ use crate::families::Protocol;
 use crate::file::settings::{Settings, change, read_value};
 
 fn found(name: &str) -> String {
-    match Settings::of(SMALL).find(name) {
+    match Settings::of(&crate::file::Protocols::BUILT_IN, SMALL).find(name) {
         Ok(place) => place.to_string(),
         Err(unknown) => unknown.to_string(),
     }
@@ -17,7 +17,9 @@ fn found(name: &str) -> String {
 
 /// Returns the small file with one setting changed.
 fn with(name: &str, value: &str) -> String {
-    let place = Settings::of(SMALL).find(name).expect("a setting");
+    let place = Settings::of(&crate::file::Protocols::BUILT_IN, SMALL)
+        .find(name)
+        .expect("a setting");
     let value = read_value(value).expect("a value");
     change(SMALL, [(&place, value.as_str())])
 }
@@ -130,7 +132,7 @@ fn a_bare_word_is_a_text_and_the_rest_is_toml() {
 #[test]
 fn every_setting_of_the_catalog_can_be_changed() {
     for (turn, entry) in size::sample(CATALOG, 0).enumerate() {
-        let settings = Settings::of(entry.text);
+        let settings = Settings::of(&crate::file::Protocols::BUILT_IN, entry.text);
         assert!(settings.places().count() > 40, "{}", entry.name);
         for place in size::sample(settings.places(), turn) {
             assert_eq!(settings.find(&place.to_string()).as_ref(), Ok(&place));

@@ -58,27 +58,18 @@ pub enum Part {
 
 /// Returns the text of the scenario's file.
 pub fn write(scenario: &Scenario) -> String {
-    write_with(scenario, &Comments::default())
+    Writer::new(scenario, &network::named_groups(scenario)).write(None)
 }
 
-/// Returns the text of the scenario's file, with comments. If several parts are written as one
-/// table, that table gets the comments of all of them.
-pub fn write_with(scenario: &Scenario, comments: &Comments) -> String {
-    write_with_seed(scenario, comments, None)
-}
-
-/// Returns the text of a file that selects the scenario's run with `seed`.
-pub fn write_with_seed(
-    scenario: &Scenario,
-    comments: &Comments,
-    seed: impl Into<Option<Seed>>,
-) -> String {
+/// Returns the text of a file that selects the scenario's run with `seed`, with comments. If several
+/// parts are written as one table, that table gets the comments of all of them.
+pub fn write_run(scenario: &Scenario, comments: &Comments, seed: Seed) -> String {
     let groups = network::named_groups(scenario);
     let writer = Writer {
         comments: Some(comments),
         ..Writer::new(scenario, &groups)
     };
-    writer.write(seed.into())
+    writer.write(Some(seed))
 }
 
 /// Returns the text of the scenario's file without `node`. Nothing else in the scenario may refer

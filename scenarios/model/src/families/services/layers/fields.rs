@@ -125,7 +125,7 @@ pub(in crate::families::services) fn read_store(
     table: &Table<'_>,
     mut it: Store,
     settings: &Settings,
-    protocols: Protocols,
+    protocols: &Protocols,
 ) -> Option<Store> {
     let refuse = |field, why| table.optional(field).inspect(|it| it.out_of_place(why));
     store(&mut Pass::reading(table), &mut it, settings);
