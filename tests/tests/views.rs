@@ -167,9 +167,15 @@ fn only_the_history_has_the_padding_of_generated_values() {
     let mut run = open("lag/generated-load");
     run.run_to_end();
     assert!(run.history().json_lines().any(|line| line.contains("....")));
+    // A report calls a generated value by its number.
+    let report = run.report().to_text();
+    assert!(report.contains("value 29"), "{report}");
+    assert!(
+        !report.contains("..") && !report.contains("bytes, #"),
+        "{report}"
+    );
     for shown in [
         format!("{:?}", run.view(window(2_000))),
-        run.report().to_text(),
         draw::svg(&run, draw::Frame::Telling, draw::Theme::Light).expect("a picture"),
         draw::timeline::of_run(&run, "", None, draw::Theme::Light).expect("a picture"),
     ] {
