@@ -9,6 +9,7 @@ use seedbed_report::Report;
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
 use seedbed_test_size as size;
+use seedbed_text::Text;
 
 use crate::runs::{changed, finished, holds, run, text};
 
@@ -778,7 +779,7 @@ fn every_anomaly_of_the_catalog_names_its_culprit() {
             let culprit = history.operation(culprit);
             let began = culprit.invoked_at.to_string();
             let is_its =
-                |line: &&String| line.trim().starts_with(&began) && line.contains(&*culprit.key);
+                |line: &&Text| line.trim().starts_with(&began) && line.contains(&*culprit.key);
             let line = finding.story.iter().rfind(is_its);
             let line = line.unwrap_or_else(|| panic!("{culprit:?} is not told of in {finding:?}"));
             told += &format!("  culprit: {}\n", line.trim());

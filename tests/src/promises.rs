@@ -17,6 +17,7 @@ use seedbed_report::Report;
 use seedbed_session::{self as session, Injection, Keep, Session};
 use seedbed_sim::{Fault, Instant, Seed, Span, Stream};
 use seedbed_single_leader::Planted;
+use seedbed_view::view::NodeRole;
 use seedbed_view::view::NodeView;
 
 use crate::runs::{everything, parse};
@@ -282,7 +283,7 @@ fn copies_without_leader(session: &Session) -> Copies {
         .map(|(position, _)| position)
         .max();
     let nodes = replicas(session);
-    let leads = nodes.iter().find(|node| node.role == "leader");
+    let leads = nodes.iter().find(|node| node.role == NodeRole::Leader);
     let leader = leads.map_or(nodes[0].id, |node| node.id);
     let mut fork = session.fork();
     let crash = |node: &NodeView| {

@@ -3,6 +3,7 @@
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed};
 use seedbed_tests::runs::{everything, parse};
+use seedbed_view::view::NodeRole;
 
 /// Two clusters. The west gets three writes and replicates slowly, and the east gets one.
 const SCENARIO: &str = r#"schema = 1
@@ -35,7 +36,7 @@ fn at(millis: u64) -> Session {
 fn each_component_has_its_own_leader_and_lag() {
     let run = at(200);
     let view = run.view(everything(&run));
-    let leaders = view.nodes.iter().filter(|it| it.role == "leader");
+    let leaders = view.nodes.iter().filter(|it| it.role == NodeRole::Leader);
     assert_eq!(
         Vec::from_iter(leaders.map(|it| &*it.name)),
         ["east-1", "west-1"]

@@ -19,7 +19,7 @@ const DATAGRAMS: &str = r#"network = { kind = "datagram" }"#;
 fn warnings(tables: &str) -> Vec<String> {
     let mut run = runs::open_text(&format!("{CLUSTER}{tables}"), 1);
     run.run_to_end();
-    run.report().warnings
+    Vec::from_iter(run.report().warnings.into_iter().map(String::from))
 }
 
 fn fault(kind: &str, fields: &str) -> String {

@@ -156,7 +156,7 @@ fn shrink_and_explain(scenario: &Scenario) -> (Scenario, String) {
     let report = traced().report();
     assert!(report.expectations_hold(), "{}", report.to_text());
     let cause = why::causes(&report, &shrunk, &traced, "").remove(0);
-    (shrunk, cause)
+    (shrunk, cause.into())
 }
 
 #[test]

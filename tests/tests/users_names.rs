@@ -77,7 +77,8 @@ fn renamed(original: &str, random: &mut Stream) -> (String, Vec<String>) {
 fn reports(case: &Case) -> Vec<String> {
     let (run, report) = (&case.run, case.run.report());
     let open = || case.variant.open(Seed(1), Keep::Everything);
-    let mut texts = why::causes(&run.outcome(), case.variant.scenario(), &open, "");
+    let causes = why::causes(&run.outcome(), case.variant.scenario(), &open, "");
+    let mut texts = Vec::from_iter(causes.into_iter().map(String::from));
     let explanations = case.incidents.iter().take(3).map(|it| (it, case.trace(it)));
     texts.extend(explanations.map(|it| format!("{it:?}")));
     texts.extend([

@@ -148,7 +148,7 @@ impl Case {
     }
 
     fn first_cause(&self, title: &str) -> String {
-        self.trace(self.incident(title)).cause.remove(0).text
+        self.trace(self.incident(title)).cause.remove(0).text.into()
     }
 
     fn minimised(&self, incident: &IncidentView, progress: why::Progress<'_>) -> ExplanationView {
@@ -344,7 +344,7 @@ fn an_unnecessary_fault_is_marked_once_whatever_the_wording_of_its_statement() {
     let incident = case.incident("split brain");
     let mut explanation = case.trace(incident);
     for statement in &mut explanation.cause {
-        statement.text.make_ascii_uppercase();
+        statement.text = statement.text.to_ascii_uppercase().into();
     }
     for _ in 0..2 {
         let (variant, run) = (&case.variant, &case.run);

@@ -300,7 +300,7 @@ fn causes_in(report: &Report, case: &Case) -> (Vec<String>, u32) {
         case.variant.open(Seed(1), Keep::Everything)
     };
     let causes = why::causes(report, case.variant.scenario(), &open, "THE LAB");
-    (causes, reruns.get())
+    (causes.into_iter().map(String::from).collect(), reruns.get())
 }
 
 #[test]
@@ -310,7 +310,7 @@ fn a_report_has_the_cause_that_the_lab_finds() {
         let cause = case.trace(&case.incidents[0]).cause;
         let (paragraphs, reruns) = report_causes(&case);
         for statement in cause {
-            assert!(paragraphs[0].contains(&statement.text), "{paragraphs:?}");
+            assert!(paragraphs[0].contains(&*statement.text), "{paragraphs:?}");
         }
         assert!(paragraphs[0].contains("a rerun shows"), "{paragraphs:?}");
         assert_eq!(reruns, 1);

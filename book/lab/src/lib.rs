@@ -22,8 +22,9 @@ use std::cell::RefCell;
 
 use seedbed_explain::experiment::Variant;
 use seedbed_lab::host::Flow;
+use seedbed_lab::host::Handover;
 use seedbed_lab::layout::Size;
-use seedbed_lab::web::{Handover, Link, Request, Screen, WebLab};
+use seedbed_lab::web::{Link, Request, Screen, WebLab};
 use seedbed_model::catalog::CATALOG;
 use seedbed_session::Keep;
 use seedbed_sim::Seed;

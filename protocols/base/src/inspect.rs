@@ -35,6 +35,15 @@ pub enum Role {
     Service,
 }
 
+/// The state of an instance of a service in its rollouts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Deployment {
+    /// The version that the instance runs, or the reason why it runs none.
+    pub phase: String,
+    /// Whether the instance waits to be told which version to run.
+    pub is_unassigned: bool,
+}
+
 /// A replica's progress through its log, measured in entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Positions {
@@ -344,6 +353,11 @@ pub trait Inspect {
     /// Returns the number of requests that the node has received and that wait for a worker.
     fn waiting(&self) -> u64 {
         self.delegate().map_or(0, Inspect::waiting)
+    }
+
+    /// Returns the state of an instance of a service in its rollouts.
+    fn deployment(&self) -> Option<Deployment> {
+        self.delegate()?.deployment()
     }
 
     /// Returns whether the node has pending work. This must be cheap, because it is called after

@@ -78,7 +78,7 @@ where
             };
             match checkers::linearizable::check(&question).map(|it| it.finding) {
                 Ok(Finding::Holds) => Ok(()),
-                Ok(Finding::Violated { first, .. }) => Err(first.summary),
+                Ok(Finding::Violated { first, .. }) => Err(first.summary.into()),
                 Ok(Finding::Undecided(why)) => {
                     Err(format!("it could not be decided, because {why}"))
                 }

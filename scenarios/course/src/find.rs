@@ -66,7 +66,7 @@ pub(super) fn grade(
                 );
                 return Err(conclude(&control, Status::Failed, reason));
             }
-            None => unjudged = expected.reason().map(str::to_owned),
+            None => unjudged = expected.reason().map(ToString::to_string),
             Some(true) if exposing.is_none() => {
                 exposing = Some(buggy.run(seed)?).filter(|run| verdict(run, check).is_violated());
             }

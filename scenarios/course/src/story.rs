@@ -94,7 +94,7 @@ impl Story {
         let (labels, history) = (session.labels(), session.history());
         let describe = |operation: &Operation| match history.accesses(operation.id) {
             Some(_) => describe_transaction(&history, operation.id),
-            None => describe(operation, &labels),
+            None => describe(operation, &labels).into(),
         };
         let is_short = operations.len() <= LISTED_MAX;
         let mut events = Vec::new();
@@ -112,7 +112,7 @@ impl Story {
             if focus.is_some_and(|it| it.id == operation.id) {
                 events.push((at_ms, format!("{} ({label})", describe(operation))));
             } else if is_short {
-                events.push((at_ms, describe(operation)));
+                events.push((at_ms, describe(operation).into()));
             }
         }
         events.order_by(|a, b| a.0.total_cmp(&b.0));

@@ -13,6 +13,7 @@ use seedbed_checkers::checkers::isolation::{IsolationAnomaly, IsolationLevel};
 use seedbed_checkers::measures::{Selection, grouped};
 use seedbed_sim::Span;
 use seedbed_text::words::capital;
+use seedbed_text::{Text, text};
 use seedbed_view::view::ticks;
 use serde::{Deserialize, Serialize};
 
@@ -70,20 +71,20 @@ impl Report {
     }
 
     /// Returns the main reason for the [`conclusion`](Self::conclusion), without a full stop.
-    pub fn headline(&self) -> String {
+    pub fn headline(&self) -> Text {
         let violation = self.violations().next();
         violation
             .map(|(check, violation)| self.harm(check, violation, ""))
             .or_else(|| {
                 self.missed_bound()
-                    .map(|it| format!("A bound is missed: {}", it.with_finding()))
+                    .map(|it| text!("A bound is missed: {}", it.with_finding()))
             })
             .or_else(|| self.doubt())
-            .unwrap_or_else(|| self.all_clear())
+            .unwrap_or_else(|| self.all_clear().into())
     }
 
     /// Iterates over the warnings, without one that ends with a program's log which the headline has.
-    pub(super) fn further_warnings(&self) -> impl Iterator<Item = &String> {
+    pub(super) fn further_warnings(&self) -> impl Iterator<Item = &Text> {
         let headline = self.headline();
         let is_repeated =
             move |text: &str| text.contains('\n') && headline.contains(text.trim_end_matches('.'));
@@ -119,7 +120,7 @@ impl Report {
     }
 
     /// Describes a violation. `title` is the name of the anomaly, if it is known.
-    pub(super) fn harm(&self, id: CheckId, violation: &Violation, title: &str) -> String {
+    pub(super) fn harm(&self, id: CheckId, violation: &Violation, title: &str) -> Text {
         let (summary, count) = (&violation.summary, self.violation_count(id, violation));
         let times = if count == 2 {
             "twice".to_owned()
@@ -136,7 +137,7 @@ impl Report {
             } else {
                 String::new()
             };
-            return format!("{name} in T{rest}, so {id} does not hold{others}");
+            return text!("{name} in T{rest}, so {id} does not hold{others}");
         }
         // A check's terms are in parentheses, which would nest.
         let check = match id.plain_name() {
@@ -144,15 +145,15 @@ impl Report {
             None => format!("{}, {}", id.name, id.terms),
         };
         match (count, self.loss, &*capital(title)) {
-            (_, Some(loss), _) if id == "durability" && loss.lost > 1 => format!(
+            (_, Some(loss), _) if id == "durability" && loss.lost > 1 => text!(
                 "{} of {} were lost ({check}). For example, {summary}",
                 grouped(loss.lost),
                 plural(loss.acknowledged, "acknowledged write")
             ),
-            (..2, _, "") => format!("{summary} ({check})"),
-            (..2, _, title) => format!("{title}: {summary} ({check})"),
-            (_, _, "") => format!("{check}, {times}. For example, {summary}"),
-            (_, _, title) => format!("{title}, {times} ({check}). For example, {summary}"),
+            (..2, _, "") => text!("{summary} ({check})"),
+            (..2, _, title) => text!("{title}: {summary} ({check})"),
+            (_, _, "") => text!("{check}, {times}. For example, {summary}"),
+            (_, _, title) => text!("{title}, {times} ({check}). For example, {summary}"),
         }
     }
 
@@ -163,7 +164,7 @@ impl Report {
     }
 
     /// Returns the reason why a run without a violation is not OK.
-    pub(super) fn doubt(&self) -> Option<String> {
+    pub(super) fn doubt(&self) -> Option<Text> {
         let counts = self.operations;
         let unserved = counts.fail + counts.info;
         let bounds = |is_it: fn(&str) -> bool| {
@@ -177,37 +178,37 @@ impl Report {
         let lost = self.failovers.iter().map(|it| it.lost).sum::<u64>();
         let lost = lost.max(self.loss.map_or(0, |it| it.lost));
         if let Some(reason) = self.abort() {
-            Some(format!(
+            Some(text!(
                 "The run was aborted: {}",
                 reason.trim_end_matches('.')
             ))
         } else if let Some(doubt) = self.main_doubt() {
-            Some(format!(
+            Some(text!(
                 "{} ({})",
-                doubt.reason().unwrap_or_default(),
+                doubt.reason().cloned().unwrap_or_default(),
                 doubt.check
             ))
         } else if lost > 0 && !bounds(|name| name.ends_with("writes-lost")) {
-            Some(format!(
+            Some(text!(
                 "The run lost {}; expect no-lost-update to hold, or set a bound on \
                  acknowledged-writes-lost if that is intended",
                 plural(lost, "acknowledged write")
             ))
         } else if counts.ok == 0 && unserved > 0 && !bounds(|name| name == "unserved-operations") {
-            Some(format!(
+            Some(text!(
                 "No operation succeeded, of {} tried; if that is intended, set a bound on unserved-operations",
                 grouped(unserved)
             ))
         } else if let Some(open) = self.expectations.iter().find(|it| it.met().is_none()) {
             let reason = open.check().and_then(|check| self.verdict(check)?.reason());
-            let reason = reason.unwrap_or(open.found());
-            Some(format!("The file expects that {open}, but {reason}"))
+            let reason = reason.cloned().unwrap_or_else(|| open.found().into());
+            Some(text!("The file expects that {open}, but {reason}"))
         } else if self.check_counts().held + self.bound_counts().held > 0 {
             None
         } else if counts.ok == 0 {
-            Some("There were no operations, so nothing was checked".to_owned())
+            Some("There were no operations, so nothing was checked".into())
         } else {
-            (unserved > 0).then(|| format!("{}, and no check looks at that", unserved_text(counts)))
+            (unserved > 0).then(|| text!("{}, and no check looks at that", unserved_text(counts)))
         }
     }
 

@@ -1,6 +1,7 @@
 //! The causes of a run's incidents, and their cures.
 
 use seedbed_checkers::checkers::CheckId;
+use seedbed_text::Text;
 use serde::Serialize;
 
 use super::StoryLine;
@@ -13,11 +14,11 @@ pub struct Diagnosis {
     /// The checks that it violates, or would violate if the file expected them to hold.
     pub checks: Vec<CheckId>,
     /// The mechanism, and the faults that it needs.
-    pub cause: String,
+    pub cause: Text,
     /// The values of `--set` that cure it.
     pub cure: Vec<String>,
     /// What the cure is and costs. May be empty if there is none.
-    pub cure_effect: String,
+    pub cure_effect: Text,
     /// Up to two further cures, which cost at least as much.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other_cures: Vec<OtherCure>,
@@ -26,7 +27,7 @@ pub struct Diagnosis {
     pub steps: Vec<StoryLine>,
     /// The checker's own account.
     #[serde(skip)]
-    pub proof: Vec<String>,
+    pub proof: Vec<Text>,
 }
 
 /// An alternative to the cheapest cure.

@@ -8,12 +8,12 @@ use std::collections::BTreeMap;
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_ordered::SortSlice;
-use seedbed_sim::Instant;
+use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::width;
-use seedbed_view::view::ticks;
+use seedbed_text::{Part, Text};
 
 use super::page::Page;
-use super::text::{plural, shown_time, split_time};
+use super::text::{plural, shown_time};
 use super::{Diagnosis, Report, Violation};
 
 /// The number of events in an example. A script may have a few more, if that shows all of it.
@@ -26,10 +26,10 @@ const CAUSE: usize = 1;
 const CONTEXT: usize = 2;
 const AFTERMATH: usize = 4;
 
-struct Event<'a> {
+struct Event {
     rank: usize,
     at: Instant,
-    text: &'a str,
+    text: Text,
 }
 
 /// Writes the timeline of a violation, or of the whole run. If a table shows the operations, the
@@ -60,7 +60,7 @@ pub(super) fn render(
         events.push(Event {
             rank,
             at: line.at(),
-            text: &line.text,
+            text: line.text.clone(),
         });
     }
     let is_whole_script = report.summary.is_empty() && events.len() <= SCRIPT_EVENTS_MAX;
@@ -72,18 +72,20 @@ pub(super) fn render(
     let proof = proof.map_or(&[][..], |it| it);
     let timed = proof
         .iter()
-        .filter_map(|it| split_time(it))
-        .filter_map(|(time, text)| {
-            let is_new = !text.starts_with("fault") && verdict.is_none_or(|it| it.summary != text);
-            is_new.then_some((parse_time(time)?, text))
+        .filter_map(Text::split_date)
+        .filter(|(at, event)| {
+            // The story has the faults, and the headline has the summary.
+            let is_fault = event.pieces().any(|(part, _)| part == Some(Part::Fault));
+            let is_new = !is_fault && verdict.is_none_or(|verdict| verdict.summary != *event);
+            is_new && at.since(Instant::ZERO) < Span::LONG
         });
     let steps = diagnosis
         .iter()
         .flat_map(|it| &it.steps)
-        .map(|it| (it.at(), &*it.text));
+        .map(|it| (it.at(), it.text.clone()));
     if has_operations {
-        merge(&mut events, PROOF, &mut timed.into_iter());
-        merge(&mut events, CAUSE, &mut steps.into_iter());
+        merge(&mut events, PROOF, timed);
+        merge(&mut events, CAUSE, steps);
     }
 
     // A proof ends with the offending operation, so its last events matter most.
@@ -104,10 +106,10 @@ pub(super) fn render(
     let is_argument = check
         .and_then(|it| IsolationLevel::find(it.plain_name()?))
         .is_some()
-        || proof.iter().all(|it| split_time(it).is_none());
+        || proof.iter().all(|it| it.split_date().is_none());
     let remarks = proof
         .iter()
-        .filter(|it| (is_argument || verdict.is_none()) && split_time(it).is_none());
+        .filter(|it| (is_argument || verdict.is_none()) && it.split_date().is_none());
     let mut remarks = Vec::from_iter(remarks);
     // A program's log ends with its error, so it is shown whole.
     if remarks.iter().all(|it| !it.starts_with(' ')) {
@@ -117,7 +119,7 @@ pub(super) fn render(
         out.line("");
     }
     for &index in &order {
-        out.paragraph(&format!("  {:>column$}  ", time(index)), events[index].text);
+        out.event(events[index].at, column, &events[index].text);
     }
     let omitted = story_count - order.iter().filter(|it| **it < story_count).count();
     if omitted > 0 && report.summary.is_empty() {
@@ -135,27 +137,13 @@ pub(super) fn render(
     }
 }
 
-fn merge<'a>(
-    events: &mut Vec<Event<'a>>,
-    rank: usize,
-    new: &mut dyn Iterator<Item = (Instant, &'a str)>,
-) {
+fn merge(events: &mut Vec<Event>, rank: usize, new: impl Iterator<Item = (Instant, Text)>) {
     let known = events.len();
     for (at, text) in new {
-        let is_same = |it: &&mut Event<'_>| it.at.as_nanos().abs_diff(at.as_nanos()) < 1_000;
+        let is_same = |it: &&mut Event| it.at.as_nanos().abs_diff(at.as_nanos()) < 1_000;
         match events[..known].iter_mut().find(is_same) {
             Some(same) => same.rank = same.rank.min(rank),
             None => events.push(Event { rank, at, text }),
         }
     }
-}
-
-/// Parses a time in a checker's proof.
-fn parse_time(text: &str) -> Option<Instant> {
-    let mut parsed = None;
-    ticks::replace_times(text, |written, span| {
-        parsed = (written == text.trim()).then_some(Instant::ZERO + span);
-        None
-    });
-    parsed
 }

@@ -1,44 +1,40 @@
-//! Renames the values written by workloads when they appear in the text of a report.
+//! Numbers the values that workloads write, in the text of a report.
 //!
 //! The workload `shop` has the clients `shop-1`, `shop-2` and so on, and also writes the values
 //! `shop-1`, `shop-2` and so on. Digests and histories depend on both sets of names, so they are
 //! distinguished only in the text, which shows `"shop-29"` as `value 29`.
 
-use std::fmt::Write as _;
+use seedbed_text::{Part, Text};
 
-/// The workloads whose values are renamed.
+/// The workloads whose values are shown as numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GeneratedValues {
     pub loads: Vec<String>,
 }
 
 impl GeneratedValues {
-    /// Returns the text with each quoted value renamed. If several workloads write values, the new
-    /// name includes the workload's name.
-    pub(super) fn rename(&self, text: &str) -> String {
-        let mut text = text.to_owned();
-        for load in &self.loads {
-            let opening = format!("\"{load}-");
-            let mut pieces = text.split(&opening);
-            let mut renamed = pieces.next().unwrap_or_default().to_owned();
-            for piece in pieces {
-                let is_number = |it: &str| !it.is_empty() && it.bytes().all(|b| b.is_ascii_digit());
-                // After `=`, the quoted text is the value of a setting, such as a node's name.
-                let is_setting = renamed.ends_with('=');
-                let value = (piece.split_once('"')).filter(|(it, _)| is_number(it) && !is_setting);
-                if value.is_some() && renamed.ends_with(" value ") {
-                    renamed.truncate(renamed.len() - "value ".len());
-                }
-                let _ = match value {
-                    Some((number, rest)) if self.loads.len() > 1 => {
-                        write!(renamed, "value {number} of {load}{rest}")
-                    }
-                    Some((number, rest)) => write!(renamed, "value {number}{rest}"),
-                    None => write!(renamed, "{opening}{piece}"),
-                };
+    /// Formats the generated values of a text, and keeps its other parts.
+    pub(super) fn render(&self, text: &Text) -> Text {
+        let mut shown = Text::new();
+        for (part, exact) in text.pieces() {
+            match (part == Some(Part::Value)).then(|| self.number(exact)) {
+                // A sentence may already have the noun, as in `the value "shop-29"`.
+                Some(Some(number)) if shown.ends_with(" value ") => shown += number,
+                Some(Some(number)) => shown += format!("value {number}"),
+                _ => shown.push(part, exact),
             }
-            text = renamed;
         }
-        text
+        shown
+    }
+
+    /// Returns the number of a generated value, with its workload if several write values.
+    fn number(&self, quoted: &str) -> Option<String> {
+        let (load, number) = quoted.trim_matches('"').rsplit_once('-')?;
+        let is_number = !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit());
+        match &self.loads[..] {
+            loads if !is_number || loads.iter().all(|name| name != load) => None,
+            [_] => Some(number.to_owned()),
+            _ => Some(format!("{number} of {load}")),
+        }
     }
 }

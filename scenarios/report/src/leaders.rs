@@ -1,12 +1,11 @@
 //! Reports the time that writes spent waiting at their leader, and the cost of each leader change.
 
-use std::fmt::Write as _;
-
 use seedbed_checkers::failovers::{Failover, Recoverable, Vacancy};
 use seedbed_checkers::history::{Value, without_padding};
 use seedbed_checkers::measures::Percentiles;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::pad;
+use seedbed_text::{Text, text};
 use serde::Serialize;
 
 use super::Report;
@@ -268,9 +267,9 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
 impl VacancyReport {
     /// Describes the period, as in `judge appointed nobody from 3 s to 9.3 s: 2 of 4 replicas
     /// answered, and …`.
-    pub fn in_words(&self) -> String {
-        let to = self.to_ms.map_or("the end".to_owned(), clock);
-        format!(
+    pub fn in_words(&self) -> Text {
+        let to = self.to_ms.map_or("the end".into(), clock);
+        text!(
             "{} appointed nobody from {} to {to}: {}",
             self.arbiter,
             clock(self.from_ms),
@@ -279,15 +278,15 @@ impl VacancyReport {
     }
 }
 
-fn outage(failover: &FailoverReport) -> String {
+fn outage(failover: &FailoverReport) -> Text {
     let elected = clock(failover.elected_ms);
     let suspected = failover.suspected_ms;
     let how = match suspected {
-        Some(at) => format!(
+        Some(at) => text!(
             "failover began at {}, leader chosen at {elected}",
             clock(at)
         ),
-        None => format!("leader chosen at {elected}"),
+        None => text!("leader chosen at {elected}"),
     };
     match (
         failover.outage_from_ms,
@@ -295,31 +294,31 @@ fn outage(failover: &FailoverReport) -> String {
         failover.outage_ms,
     ) {
         (Some(from), Some(to), Some(took)) if took > 0.0 => {
-            format!(
+            text!(
                 "{} without a leader for writes: {} to {}; {how}",
                 length(took),
                 clock(from),
                 clock(to)
             )
         }
-        (Some(_), ..) => format!("none, because the old leader had not stopped; {how}"),
-        _ => format!("not over: the new leader never acknowledged anything; {how}"),
+        (Some(_), ..) => text!("none, because the old leader had not stopped; {how}"),
+        _ => text!("not over: the new leader never acknowledged anything; {how}"),
     }
 }
 
-fn lost(failover: &FailoverReport) -> String {
+fn lost(failover: &FailoverReport) -> Text {
     let (Some(from), Some(window)) = (failover.lost_from_ms, failover.loss_window_ms) else {
-        return "no acknowledged update".to_owned();
+        return "no acknowledged update".into();
     };
     // A deposed leader can continue to acknowledge updates after the outage has begun.
     let before_outage =
         failover.outage_ms > Some(0.0) && failover.lost_to_ms <= failover.outage_from_ms;
     let window = match failover.lost_to_ms {
-        _ if before_outage => format!(", {} before the outage", length(window)),
-        Some(last) if last > from => format!(", the last at {}", clock(last)),
-        _ => String::new(),
+        _ if before_outage => text!(", {} before the outage", length(window)),
+        Some(last) if last > from => text!(", the last at {}", clock(last)),
+        _ => Text::new(),
     };
-    format!(
+    text!(
         "{}, {}at {}{window}",
         plural(failover.lost, "acknowledged update"),
         if failover.lost == 1 { "" } else { "the first " },
@@ -329,39 +328,34 @@ fn lost(failover: &FailoverReport) -> String {
 
 /// Lists the recoverable updates and the replicas that hold them, as in
 /// `1 of 2, at leader: order-17 = "two books"`.
-fn parked(failover: &FailoverReport) -> String {
-    let mut words = format!("{} of {}", failover.parked.len(), failover.lost);
+fn parked(failover: &FailoverReport) -> Text {
+    let mut words = text!("{} of {}", failover.parked.len(), failover.lost);
     let mut at = "";
     for update in failover.parked.iter().take(PARKED_SHOWN) {
         if update.replica == at {
-            words.push_str(", ");
+            words += ", ";
         } else {
-            let _ = write!(
-                words,
-                ", at {}: ",
-                label_in_role(&update.replica, NamedRole::Follower)
-            );
+            let holder = label_in_role(&update.replica, NamedRole::Follower);
+            words += text!(", at {holder}: ");
         }
         at = &update.replica;
-        let _ = match &update.value {
-            Some(value) => write!(
-                words,
-                "{} = {}",
-                update.key,
-                seedbed_text::visible::quoted(&without_padding(&value.to_string()))
-            ),
-            None => write!(words, "{} deleted", update.key),
+        words += match &update.value {
+            Some(value) => {
+                let value = Text::value(&without_padding(&value.to_string()));
+                text!("{} = {value}", update.key)
+            }
+            None => text!("{} deleted", update.key),
         };
     }
     match failover.parked.len().saturating_sub(PARKED_SHOWN) {
         0 => words,
-        more => format!("{words}, and {more} more"),
+        more => text!("{words}, and {more} more"),
     }
 }
 
 /// Formats an instant, as in `12.300 ms`.
-fn clock(ms: f64) -> String {
-    Instant::from_nanos(nanos(ms)).to_string()
+fn clock(ms: f64) -> Text {
+    text!("{}", Instant::from_nanos(nanos(ms)))
 }
 
 /// Formats a duration, as in `1.25 s`.

@@ -73,6 +73,7 @@ use seedbed_checkers::checkers::{CheckId, Support};
 use seedbed_checkers::history::{Completion, History, Operation};
 use seedbed_checkers::measures::{self, Access, Availability, Divergence, Loss, Staleness};
 use seedbed_programs::Tier;
+use seedbed_text::Text;
 use seedbed_view::view::{ProtocolSection, SectionView};
 use serde::Serialize;
 
@@ -146,7 +147,7 @@ pub struct Report {
     /// The faults, in the order in which they began.
     pub faults: Vec<FaultReport>,
     /// Warnings about the reliability of the reported numbers.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Text>,
     /// The number of operations that were due, but had not begun when the run ended.
     pub never_begun: u64,
     /// The sections that are specific to the protocol family, as of the end of the run.
@@ -158,7 +159,7 @@ pub struct Report {
     /// Whether the scenario is a script with a fault, whose refused requests may test a guarantee.
     pub is_faulty_script: bool,
     /// Sentences that summarise the generated workload. Empty if the run had no generated workload.
-    pub summary: Vec<String>,
+    pub summary: Vec<Text>,
     /// Scripted operations, faults, failovers and other milestones, in chronological order.
     pub story: Vec<StoryLine>,
     /// The availability of reads, or `None` if the run had no reads.
@@ -167,7 +168,7 @@ pub struct Report {
     pub write_availability: Option<Availability>,
     /// Paragraphs that explain why the anomaly occurred. Empty unless the caller has searched for
     /// the cause.
-    pub cause: Vec<String>,
+    pub cause: Vec<Text>,
     /// The causes and cures in brief, with one entry for each paragraph of `cause`.
     pub diagnoses: Vec<Diagnosis>,
     /// The values of the protocol's own measures.
@@ -315,7 +316,7 @@ impl Report {
     }
 
     /// Returns the main lines of the story, each with its text in a report.
-    pub fn short_story(&self) -> Vec<(&StoryLine, String)> {
+    pub fn short_story(&self) -> Vec<(&StoryLine, Text)> {
         let excerpt = Excerpt::new(
             self,
             Limits {
@@ -324,7 +325,7 @@ impl Report {
             },
         );
         let lines = excerpt.shown();
-        (lines.map(|it| (it, self.generated_values.rename(&it.text)))).collect()
+        (lines.map(|it| (it, self.generated_values.render(&it.text)))).collect()
     }
 
     /// Returns the report as a single line of JSON, without a trailing newline.

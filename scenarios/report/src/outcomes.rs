@@ -6,6 +6,7 @@
 
 use seedbed_checkers::checkers::{CheckId, Coverage, NullRead, Support};
 use seedbed_checkers::history::History;
+use seedbed_text::Text;
 use seedbed_text::words::list;
 use serde::Serialize;
 
@@ -74,9 +75,9 @@ impl Report {
     }
 
     /// Treats a check as not checked, because its verdict would mean nothing for `reason`.
-    pub fn set_check_aside(&mut self, check: &str, reason: &str) {
+    pub fn set_check_aside(&mut self, check: &str, reason: &Text) {
         for verdict in self.verdicts.iter_mut().filter(|it| it.check == check) {
-            verdict.result = CheckResult::NotChecked(reason.to_owned());
+            verdict.result = CheckResult::NotChecked(reason.clone());
         }
     }
 

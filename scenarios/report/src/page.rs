@@ -1,8 +1,10 @@
 //! Lays out a report's headings, paragraphs and tables so that they never exceed a given width.
 
+use seedbed_sim::Instant;
 use seedbed_text::layout::{pad, pad_start, shorten, width};
+use seedbed_text::{Piece, Text, text};
 
-use super::text::{line, paragraph_within};
+use super::text::{line, paragraph_within, shown_time};
 use super::times::ShortTimes;
 use super::{GeneratedValues, WIDTH_MIN};
 
@@ -51,7 +53,7 @@ impl Column {
 /// A row of a table. It may have fewer cells than the table has columns.
 pub(super) struct Row {
     pub(super) name: String,
-    pub(super) cells: Vec<String>,
+    pub(super) cells: Vec<Text>,
 }
 
 impl Page {
@@ -135,9 +137,21 @@ impl Page {
 
     /// Writes wrapped text with a hanging indent beside its label, or below the label if there is
     /// too little room.
-    pub(super) fn paragraph(&mut self, label: &str, text: &str) {
-        let label = &self.times.in_label(label);
-        let text = &self.times.in_sentence(&self.generated_values.rename(text));
+    pub(super) fn paragraph(&mut self, label: impl Piece, text: impl Piece) {
+        let label = self.times.in_label(&text!("{label}"));
+        let text = self.generated_values.render(&text!("{text}"));
+        let text = self.times.in_sentence(&text);
+        self.wrapped(&label, &text);
+    }
+
+    /// Writes an event beside its time, which is right-aligned in `columns` columns.
+    pub(super) fn event(&mut self, at: Instant, columns: usize, event: &Text) {
+        let time = text!("{}", shown_time(at));
+        let margin = " ".repeat(columns - width(&time));
+        self.paragraph(text!("  {margin}{time}  "), event);
+    }
+
+    fn wrapped(&mut self, label: &str, text: &str) {
         // A word is split only if it would not fit even on a line below the label.
         let needed = seedbed_text::wrap::split(text)
             .into_iter()
@@ -151,18 +165,11 @@ impl Page {
         if width(label.trim_end()) <= self.columns {
             self.line(label);
         } else {
-            self.paragraph("", label);
+            self.wrapped("", label);
         }
         if !text.is_empty() {
-            self.paragraph(INDENT, text);
+            self.wrapped(INDENT, text);
         }
-    }
-
-    /// Like [`paragraph`](Self::paragraph), for text in which every number of milliseconds is a time.
-    pub(super) fn prose(&mut self, label: &str, text: &str) {
-        self.times.takes_whole_numbers = true;
-        self.paragraph(label, text);
-        self.times.takes_whole_numbers = false;
     }
 
     /// Writes a table. If the table is too wide, its columns are narrowed, and any that still do
@@ -170,7 +177,7 @@ impl Page {
     pub(super) fn table(&mut self, names_title: &str, columns: &[Column], rows: &[Row]) {
         let header = Row {
             name: names_title.to_owned(),
-            cells: columns.iter().map(|it| it.title.to_owned()).collect(),
+            cells: columns.iter().map(|it| it.title.into()).collect(),
         };
         let has_header = columns.iter().any(|it| !it.title.is_empty());
         let header = has_header.then_some(&header);

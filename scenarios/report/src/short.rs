@@ -3,6 +3,7 @@
 use seedbed_checkers::checkers::CheckId;
 use seedbed_ordered::SortSlice;
 use seedbed_text::words::list;
+use seedbed_text::{Piece, Text, text};
 
 use super::expectations::Outcome;
 use super::page::Page;
@@ -39,7 +40,7 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
             .iter()
             .filter(|it| length_ms(it) >= NOTABLE_VACANCY_MS);
         if let Some(vacancy) = notable.max_by_key(length_ms) {
-            out.paragraph(&label("Failover"), &format!("{}.", vacancy.in_words()));
+            out.paragraph(&label("Failover"), vacancy.in_words() + ".");
         }
         for warning in report.further_warnings() {
             out.paragraph(&label("Warning"), warning);
@@ -61,7 +62,7 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
 }
 
 /// Returns the reason for the outcome, with the name of the anomaly if a diagnosis gives it.
-pub(super) fn headline(report: &Report) -> String {
+pub(super) fn headline(report: &Report) -> Text {
     match headline_verdict(report) {
         Some(verdict) => harm(report, verdict),
         None => report.headline(),
@@ -79,10 +80,10 @@ pub(super) fn answer(out: &mut Page, report: &Report, word: &str, change: Option
     let headline = headline(report);
     match headline.split_once('\n') {
         Some((first, log)) => {
-            out.paragraph(&label(word), first);
+            out.paragraph(&label(word), headline.start(first.len()));
             (log.lines()).for_each(|line| out.paragraph(&label("  |"), line.trim()));
         }
-        None => out.paragraph(&label(word), &format!("{headline}.")),
+        None => out.paragraph(&label(word), headline + "."),
     }
     let verdict = headline_verdict(report);
     // An incident that violates no check, such as a split brain, leads to those that follow it.
@@ -96,7 +97,7 @@ pub(super) fn answer(out: &mut Page, report: &Report, word: &str, change: Option
         .or(report.diagnoses.first());
     match diagnosis {
         Some(it) => {
-            out.prose(&label("Cause"), &it.cause);
+            out.paragraph(&label("Cause"), &it.cause);
             cure(out, &label("Cure"), &it.cure, &it.cure_effect);
             for other in &it.other_cures {
                 cure(out, &label("  or"), &other.cure, &other.cost);
@@ -106,13 +107,13 @@ pub(super) fn answer(out: &mut Page, report: &Report, word: &str, change: Option
             .cause
             .iter()
             .take(1)
-            .for_each(|it| out.prose(&label("Cause"), it)),
+            .for_each(|it| out.paragraph(&label("Cause"), it)),
     }
     if let Some(change) = change {
         change.render_effects(out, label);
     }
     if verdict.is_none() && (diagnosis.is_none() || report.has_keys) && report.summary.len() > 1 {
-        out.paragraph(&label("Load"), &report.summary[1..].join(" "));
+        out.paragraph(&label("Load"), Text::join(&report.summary[1..], " "));
     }
 
     let sections = &report.protocol_sections[..];
@@ -129,17 +130,17 @@ pub(super) fn answer(out: &mut Page, report: &Report, word: &str, change: Option
     }
 }
 
-fn harm(report: &Report, (check, violation): Violated<'_>) -> String {
+fn harm(report: &Report, (check, violation): Violated<'_>) -> Text {
     let diagnosis = (report.diagnoses.iter()).find(|it| it.checks.contains(&check));
     report.harm(check, violation, diagnosis.map_or("", |it| &it.anomaly))
 }
 
-fn cure(out: &mut Page, label: &str, settings: &[String], effect: &str) {
+fn cure(out: &mut Page, label: &str, settings: &[String], effect: impl Piece) {
     if !settings.is_empty() {
         // The options are not wrapped, so that they can be pasted.
         let options = with_settings(String::new(), settings);
         out.line(&format!("{label}{}", options.trim_start()));
-        out.prose(&" ".repeat(label.len()), effect);
+        out.paragraph(&" ".repeat(label.len()), effect);
     }
 }
 
@@ -148,7 +149,7 @@ fn other_verdicts(out: &mut Page, report: &Report) {
     let mut unnamed = Vec::new();
     for (index, group) in groups.iter().enumerate() {
         if (1..=LISTED_MAX).contains(&index) {
-            out.paragraph(&label("Also"), &format!("{}.", harm(report, group[0])));
+            out.paragraph(&label("Also"), harm(report, group[0]) + ".");
         }
         unnamed.extend(
             group[usize::from(index <= LISTED_MAX)..]
@@ -172,8 +173,8 @@ fn other_verdicts(out: &mut Page, report: &Report) {
         .filter(|it| it.is_undecided() && Some(*it) != in_headline);
     for same in Vec::from_iter(undecided).chunk_by(|one, next| one.reason() == next.reason()) {
         let checks = CheckId::labels(same.iter().map(|it| it.check)).join(", ");
-        let reason = same[0].reason().unwrap_or_default();
-        out.paragraph(&label("Unknown"), &format!("{checks}: {reason}"));
+        let reason = same[0].reason().cloned().unwrap_or_default();
+        out.paragraph(&label("Unknown"), text!("{checks}: {reason}"));
     }
     for (name, outcome) in [("Held", Some(true)), ("Untested", None)] {
         let verdicts = report

@@ -126,7 +126,7 @@ impl Report {
             && (self.verdicts.iter()).any(|verdict| self.expectation_of(verdict.check).is_some());
         let is_accounted_for =
             (expects_failure || expects_refusal) && self.unmet().next().is_none();
-        self.doubt().filter(|_| !is_accounted_for)
+        self.doubt().filter(|_| !is_accounted_for).map(String::from)
     }
 
     /// Returns the statement of the exception for stale reads, if the run needs it.

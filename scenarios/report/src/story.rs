@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use seedbed_checkers::history::Operation;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{EventId, Instant};
+use seedbed_text::Text;
 use seedbed_text::layout::width;
 use seedbed_text::words::list;
 use serde::Serialize;
@@ -21,7 +22,7 @@ pub struct StoryLine {
     /// The time at which the event happened or began, in virtual milliseconds.
     pub at_ms: f64,
     /// The description, as a sentence without a full stop.
-    pub text: String,
+    pub text: Text,
     #[serde(skip)]
     source: Source,
     /// The line's topic. Lines with the same topic count as repetitions, which are the first to be
@@ -39,7 +40,7 @@ enum Source {
 
 impl StoryLine {
     #[doc(hidden)]
-    pub fn operation(operation: &Operation, topic: String, text: String) -> Self {
+    pub fn operation(operation: &Operation, topic: String, text: Text) -> Self {
         Self {
             at_ms: operation.invoked_at.as_millis_f64(),
             text,
@@ -51,7 +52,7 @@ impl StoryLine {
     }
 
     #[doc(hidden)]
-    pub fn fault(at: Instant, topic: &str, text: String) -> Self {
+    pub fn fault(at: Instant, topic: &str, text: Text) -> Self {
         Self {
             source: Source::Fault,
             ..Self::event(at, topic, text)
@@ -59,7 +60,7 @@ impl StoryLine {
     }
 
     #[doc(hidden)]
-    pub fn event(at: Instant, topic: &str, text: String) -> Self {
+    pub fn event(at: Instant, topic: &str, text: Text) -> Self {
         Self {
             at_ms: at.as_millis_f64(),
             text,
@@ -159,10 +160,7 @@ impl<'a> Excerpt<'a> {
             start += flags.len();
             if flags[0] {
                 for line in lines {
-                    out.paragraph(
-                        &format!("  {:>column$}  ", shown_time(line.at())),
-                        &line.text,
-                    );
+                    out.event(line.at(), column, &line.text);
                 }
             } else {
                 out.paragraph(&format!("  {:>column$}  ", "…"), &omission(lines));

@@ -8,6 +8,7 @@ use seedbed_checkers::measures::{Access, grouped, without_success, worst_outage}
 use seedbed_ordered::SortSlice;
 use seedbed_sim::Span;
 use seedbed_text::words::list;
+use seedbed_text::{Text, text};
 
 use super::Report;
 use super::text::plural;
@@ -21,7 +22,7 @@ pub(super) fn sentences(
     history: &History,
     has_keys: bool,
     is_generated: &dyn Fn(&Operation) -> bool,
-) -> Vec<String> {
+) -> Vec<Text> {
     let generated: Vec<&Operation> = history.operations().filter(|it| is_generated(it)).collect();
     if generated.is_empty() {
         return Vec::new();
@@ -34,7 +35,7 @@ pub(super) fn sentences(
     sentences
 }
 
-fn load(history: &History, operations: &[&Operation], has_keys: bool) -> String {
+fn load(history: &History, operations: &[&Operation], has_keys: bool) -> Text {
     let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
     for operation in operations {
         let noun = match &operation.function {
@@ -54,16 +55,16 @@ fn load(history: &History, operations: &[&Operation], has_keys: bool) -> String 
         .map(|(noun, count)| plural(count, noun))
         .collect();
     let outcome = match operations.iter().filter(|it| !it.is_ok()).count() {
-        0 => "all succeeded".to_owned(),
-        count if count == operations.len() => "none succeeded".to_owned(),
-        count => format!("{} failed or got no answer", grouped(count as u64)),
+        0 => "all succeeded".into(),
+        count if count == operations.len() => "none succeeded".into(),
+        count => text!("{} failed or got no answer", grouped(count as u64)),
     };
-    format!("The generated load made {}; {outcome}.", list(&counts))
+    text!("The generated load made {}; {outcome}.", list(&counts))
 }
 
-fn loss(report: &Report) -> Option<String> {
+fn loss(report: &Report) -> Option<Text> {
     let loss = report.loss.filter(|it| it.lost > 0)?;
-    Some(format!(
+    Some(text!(
         "{} of {} {} lost.",
         grouped(loss.lost),
         plural(loss.acknowledged, "acknowledged update"),
@@ -72,12 +73,12 @@ fn loss(report: &Report) -> Option<String> {
 }
 
 /// Describes the longest outage, and whose it was.
-fn longest_outage(history: &History) -> Option<String> {
+fn longest_outage(history: &History) -> Option<Text> {
     let (outage, selection) = worst_outage(history)?;
     let noun = selection.access.map_or("operation", Access::noun);
     let outage = without_success(history, outage, selection);
     (outage.length() >= NOTABLE_OUTAGE).then(|| {
-        format!(
+        text!(
             "No {noun}{selection} succeeded for {}, from {} to {}.",
             outage.length(),
             outage.from,
@@ -86,9 +87,9 @@ fn longest_outage(history: &History) -> Option<String> {
     })
 }
 
-fn staleness(report: &Report) -> Option<String> {
+fn staleness(report: &Report) -> Option<Text> {
     let staleness = report.staleness.filter(|it| it.stale > 0)?;
-    Some(format!(
+    Some(text!(
         "{} {} stale, by up to {}.",
         plural(staleness.stale, "read"),
         if staleness.stale == 1 { "was" } else { "were" },
@@ -96,13 +97,13 @@ fn staleness(report: &Report) -> Option<String> {
     ))
 }
 
-fn latency(operations: &[&Operation]) -> Option<String> {
+fn latency(operations: &[&Operation]) -> Option<Text> {
     let acknowledged = operations.iter().filter(|it| it.is_ok());
     let mut latencies: Vec<Span> = acknowledged.filter_map(|it| it.latency()).collect();
     latencies.order();
     let slowest = latencies.last()?;
     let median = latencies[(latencies.len() - 1) / 2];
-    Some(format!(
+    Some(text!(
         "The median latency was {}, and the highest {}.",
         rounded(median),
         rounded(*slowest)

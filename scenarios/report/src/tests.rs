@@ -10,6 +10,7 @@ use seedbed_checkers::failovers::{Failover, Recoverable};
 use seedbed_checkers::history::{Completed, Function, Invocation, ProcessId, SessionId};
 use seedbed_sim::{EventId, Instant, Span};
 use seedbed_test_size::size;
+use seedbed_view::view::FactKind;
 use serde_json::Value;
 
 use super::*;
@@ -154,9 +155,7 @@ fn report() -> Report {
     verdicts.push(Verdict {
         terms: Terms::default(),
         check: "linearizable",
-        judgement: Judgement::NotJudged(
-            "the search took more than its budget of states".to_owned(),
-        ),
+        judgement: Judgement::NotJudged("the search took more than its budget of states".into()),
     });
     let expectation = |check, verdict, found| {
         ExpectationReport::Check(CheckId::plain(check).expecting(verdict), found)
@@ -229,7 +228,7 @@ fn report() -> Report {
             lost: 0,
         }),
         storage: [replica_seen("leader"), down].iter().map(StorageReport::new).collect(),
-        warnings: vec!["3 messages were dropped at full inboxes".to_owned()],
+        warnings: vec!["3 messages were dropped at full inboxes".into()],
         ..Report::new(&history)
     };
     report.narrate(&history, &[], Vec::new(), &|_| false);
@@ -294,8 +293,8 @@ fn the_text_keeps_to_its_columns_whatever_the_names() {
     report.faults[0].fault.push_str(&long);
     report.lag[0].node.push_str(&long);
     (report.expectations).push(ExpectationReport::Aborted(long.clone()));
-    report.warnings.push(long.clone());
-    first_violation(&mut report).story.push(long.clone());
+    report.warnings.push(long.clone().into());
+    first_violation(&mut report).story.push(long.clone().into());
     report.latencies[0].load = Some(long);
     for line in report.to_text().lines() {
         assert!(line.chars().count() <= 100, "{line}");
@@ -479,7 +478,7 @@ fn the_short_report_says_how_much_of_a_long_list_it_omits() {
             label: "cart".into(),
             text: "milk".into(),
             rank: 0,
-            is_under_way: false,
+            kind: FactKind::Other,
         };
         100
     ];

@@ -9,7 +9,8 @@ use seedbed_checkers::history::without_padding;
 use seedbed_checkers::measures::grouped;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::{pad, shorten, width};
-use seedbed_text::wrap::{fill, is_time_unit, words};
+use seedbed_text::wrap::{fill, words};
+use seedbed_text::{Part, Text, text};
 
 use super::page::{Column, Page, Row};
 use super::roles::{NamedRole, label_in_role};
@@ -55,7 +56,7 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
 
 fn write(out: &mut Page, report: &Report, change: Option<&ChangedRun>) {
     let outcome = short_label(&report.conclusion().to_string());
-    out.paragraph(&outcome, &format!("{}.", short::headline(report)));
+    out.paragraph(&outcome, short::headline(report) + ".");
     out.line("");
     head(out, report);
     summary(out, report);
@@ -113,7 +114,7 @@ fn timeline(out: &mut Page, report: &Report) {
     }
     out.section("Timeline");
     if !report.summary.is_empty() {
-        out.paragraph("", &report.summary.join(" "));
+        out.paragraph("", Text::join(&report.summary, " "));
     }
     Excerpt::new(report, STORY_LIMITS).render(out);
 }
@@ -126,7 +127,7 @@ fn cause(out: &mut Page, report: &Report) {
         if index > 0 {
             out.line("");
         }
-        out.prose("", paragraph);
+        out.paragraph("", paragraph);
     }
 }
 
@@ -194,11 +195,8 @@ fn faults(out: &mut Page, report: &Report) {
     }
     out.section("Faults");
     for fault in &report.faults {
-        let to = fault
-            .to_ms
-            .map_or_else(|| "the end".to_owned(), |ms| clock(ms).trim().to_owned());
-        let when = format!("{} to {to:>14}", clock(fault.from_ms));
-        out.paragraph(&format!("{when}  "), &fault.fault);
+        let to = fault.to_ms.map_or(text!("{:>14}", "the end"), date);
+        out.paragraph(text!("{} to {to}  ", date(fault.from_ms)), &fault.fault);
     }
 }
 
@@ -219,27 +217,27 @@ fn verdicts(out: &mut Page, report: &Report) {
 
 /// Writes the narrative of a violation.
 fn story(out: &mut Page, check: CheckId, violation: &Violation) {
-    out.paragraph("", &format!("{check}: {}.", violation.summary));
+    out.paragraph("", text!("{check}: {}.", violation.summary));
     for text in &violation.story {
-        match split_time(text) {
-            // A program's own lines keep their layout.
-            _ if check == PROGRAM_ERROR && text.starts_with(' ') => out.line(text),
+        match text.split_date() {
             // The text has a hanging indent, so that the times form a column.
-            Some((time, rest)) => out.paragraph(&format!("  {time}  "), rest),
+            Some((at, event)) => out.paragraph(text!("  {}  ", Text::date(at)), event),
+            // A program's own lines keep their layout.
+            None if check == PROGRAM_ERROR && text.starts_with(' ') => out.line(text),
             None => out.paragraph("  ", text),
         }
     }
 }
 
-fn judgement(report: &Report, verdict: &VerdictReport) -> String {
+fn judgement(report: &Report, verdict: &VerdictReport) -> Text {
     match &verdict.result {
-        CheckResult::Holds { evidence: None } => "holds".to_owned(),
+        CheckResult::Holds { evidence: None } => "holds".into(),
         CheckResult::Holds {
             evidence: Some(text),
-        } => format!("holds, on {text}"),
-        CheckResult::Undecided(reason) => format!("undecided: {reason}"),
+        } => text!("holds, on {text}"),
+        CheckResult::Undecided(reason) => text!("undecided: {reason}"),
         CheckResult::Untested(reason) | CheckResult::NotChecked(reason) => {
-            format!("not checked: {reason}")
+            text!("not checked: {reason}")
         }
         CheckResult::Violated(violation) => {
             let times = match report.violation_count(verdict.check, violation) {
@@ -247,22 +245,12 @@ fn judgement(report: &Report, verdict: &VerdictReport) -> String {
                 2 => "twice".to_owned(),
                 n => format!("{} times", grouped(n)),
             };
-            format!(
+            text!(
                 "VIOLATED {times}, first seen at {}",
                 shown_time(violation.at)
             )
         }
     }
-}
-
-/// Splits a line of a violation's narrative into its leading time and the remaining text.
-pub(super) fn split_time(line: &str) -> Option<(&str, &str)> {
-    let start = line.len() - line.trim_start().len();
-    let end = start + line[start..].find("  ")?;
-    let is_time = line[start..end]
-        .split(' ')
-        .all(|word| is_time_unit(word) || word.bytes().all(|b| b.is_ascii_digit() || b == b'.'));
-    is_time.then(|| (&line[..end], &line[end + 2..]))
 }
 
 /// Writes the protocol's own measures. Most are omitted if they are zero.
@@ -321,7 +309,7 @@ fn latencies(out: &mut Page, report: &Report) {
                 latency.max_us,
             ];
             let times = times.into_iter().map(micros_in_millis);
-            let cells = std::iter::once(grouped(latency.count)).chain(times);
+            let cells = std::iter::once(grouped(latency.count).into()).chain(times);
             Row {
                 name: latency_name(latency),
                 cells: cells.collect(),
@@ -357,6 +345,7 @@ fn lag(out: &mut Page, report: &Report) {
             cells: std::iter::once(entries)
                 .chain(has_bytes.then(|| plural(lag.bytes_max, "byte")))
                 .chain([millis(lag.ms_max)])
+                .map(Text::from)
                 .collect(),
         }
     });
@@ -393,8 +382,11 @@ fn divergence(out: &mut Page, report: &Report) {
             } else {
                 value.to_owned()
             };
-            let quote = if held.value.is_some() { "\"" } else { "" };
-            out.paragraph(&format!("  {node}  "), &format!("{quote}{shown}{quote}"));
+            let shown = match held.value {
+                Some(_) => Text::part(Part::Value, format!("\"{shown}\"")),
+                None => shown.into(),
+            };
+            out.paragraph(format!("  {node}  "), shown);
         }
     }
     let told = divergence.first.len() as u64;
@@ -434,7 +426,7 @@ pub(super) fn storage(out: &mut Page, report: &Report) {
         };
         Row {
             name: named(&shorten(&it.node, 24), &engine(it)),
-            cells: numbers,
+            cells: numbers.into_iter().map(Text::from).collect(),
         }
     });
     let columns = [
@@ -500,11 +492,8 @@ pub fn shown_time(at: Instant) -> Instant {
 }
 
 /// Formats an instant, right-aligned for use in a column.
-fn clock(ms: f64) -> String {
-    format!(
-        "{:>14}",
-        shown_time(Instant::from_nanos(nanos(ms))).to_string()
-    )
+fn date(ms: f64) -> Text {
+    Text::date(shown_time(Instant::from_nanos(nanos(ms))))
 }
 
 /// Formats a duration, as in `1.25 s`.
@@ -514,10 +503,10 @@ pub(super) fn millis(ms: f64) -> String {
 
 /// Formats a duration with a fixed number of decimal places for use in columns, as in `12.300 ms`.
 /// Long durations use minutes, hours and days.
-pub fn micros_in_millis(micros: u64) -> String {
-    match Span::from_nanos(micros.saturating_mul(1_000)) {
-        span if span >= Span::LONG => span.coarse().to_string(),
-        _ => format!("{}.{:03} ms", micros / 1_000, micros % 1_000),
+pub fn micros_in_millis(micros: u64) -> Text {
+    match Span::from_micros(micros) {
+        span if span >= Span::LONG => text!("{}", span.coarse()),
+        span => text!("{}", Instant::ZERO + span),
     }
 }
 

@@ -7,8 +7,9 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_sim::Span;
+use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::pad_start;
+use seedbed_text::{Part, Text};
 use seedbed_view::view::ticks;
 
 const SECOND_NANOS: u64 = 1_000_000_000;
@@ -17,28 +18,27 @@ const SECOND_NANOS: u64 = 1_000_000_000;
 pub(super) struct ShortTimes {
     /// The times that have been shortened so far, in nanoseconds.
     seen: BTreeSet<u64>,
-    pub(super) takes_whole_numbers: bool,
 }
 
 impl ShortTimes {
-    pub(super) fn in_sentence(&mut self, text: &str) -> String {
-        ticks::replace_times(text, |written, time| self.shorten(written, time))
+    pub(super) fn in_sentence(&mut self, text: &Text) -> String {
+        text.render(|part, _| self.shorten(part)).into()
     }
 
     /// Like [`in_sentence`](Self::in_sentence), but keeps each time's width, so that columns align.
-    pub(super) fn in_label(&mut self, text: &str) -> String {
-        ticks::replace_times(text, |written, time| {
-            Some(pad_start(&self.shorten(written, time)?, written.len()))
-        })
+    pub(super) fn in_label(&mut self, text: &Text) -> String {
+        text.render(|part, exact| Some(pad_start(&self.shorten(part)?, exact.len())))
+            .into()
     }
 
-    fn shorten(&mut self, written: &str, time: Span) -> Option<String> {
+    fn shorten(&mut self, part: Part) -> Option<String> {
+        let time = match part {
+            Part::Millis(time) => time,
+            Part::Date(at) => at.since(Instant::ZERO),
+            _ => return None,
+        };
         let nanos = time.as_nanos();
-        if !written.ends_with("ms") || nanos < SECOND_NANOS || time >= Span::LONG {
-            return None;
-        }
-        // A whole number may be a user's own text, unless the report has an event at that time.
-        if !written.contains('.') && !self.takes_whole_numbers && !self.seen.contains(&nanos) {
+        if nanos < SECOND_NANOS || time >= Span::LONG {
             return None;
         }
         self.seen.insert(nanos);

@@ -5,6 +5,7 @@ use seedbed_checkers::checkers::{
 };
 use seedbed_checkers::history::{Completion, History, OperationId};
 use seedbed_sim::{EventId, Instant};
+use seedbed_text::Text;
 use serde::Serialize;
 
 use super::Excuse;
@@ -27,11 +28,11 @@ pub enum CheckResult {
         evidence: Option<String>,
     },
     /// The checker found no violation, but the run gave it [nothing to test](Coverage).
-    Untested(String),
+    Untested(Text),
     /// The run lacks the information that the checker needs.
-    NotChecked(String),
+    NotChecked(Text),
     /// The guarantee may have been violated unnoticed, for example because a budget ran out.
-    Undecided(String),
+    Undecided(Text),
     /// The guarantee was violated.
     Violated(Violation),
 }
@@ -46,9 +47,9 @@ pub struct Violation {
     /// The time at which the first violation became visible.
     pub at: Instant,
     /// A one-line summary of the first violation.
-    pub summary: String,
+    pub summary: Text,
     /// The narrative of the first violation, one line per element.
-    pub story: Vec<String>,
+    pub story: Vec<Text>,
     /// The operations that prove the first violation, in order of invocation.
     pub witness: Vec<WitnessOperation>,
     /// The trace events that correspond to the witness's operations.
@@ -100,7 +101,7 @@ impl VerdictReport {
                 (check, Support::Gap(reason)) if *check == name => Some(&**reason),
                 _ => None,
             });
-            of_history.or(of_run).map(str::to_owned)
+            of_history.or(of_run).map(Text::from)
         };
         let convert = |(index, verdict): (usize, Verdict)| Self {
             check: verdict.id(),
@@ -155,7 +156,7 @@ impl VerdictReport {
     }
 
     /// Returns the reason why the guarantee has no [outcome](Self::outcome).
-    pub fn reason(&self) -> Option<&str> {
+    pub fn reason(&self) -> Option<&Text> {
         match &self.result {
             CheckResult::Untested(reason)
             | CheckResult::NotChecked(reason)

@@ -13,6 +13,7 @@ use seedbed_programs::{RecordCache, Records, native};
 use seedbed_report::{Conclusion, PROGRAM, WIDTH_DEFAULT, run_command, shell_word};
 use seedbed_session::Keep;
 use seedbed_sim::Seed;
+use seedbed_text::{Text, text};
 
 use crate::{ServerHunt, files, launcher};
 
@@ -234,8 +235,8 @@ fn explain(scenario: &Scenario, seed: Seed) -> String {
     let mut report = run.report();
     if let Some(incident) = run.incidents().first() {
         let cause = why::trace(scenario, &run, incident).cause;
-        let cause = Vec::from_iter(cause.iter().map(|line| &*line.text)).join(" ");
-        report.cause = vec![format!(
+        let cause = Text::join(cause.iter().map(|line| &line.text), " ");
+        report.cause = vec![text!(
             "These are suspects, which no rerun has confirmed. {cause}"
         )];
     }

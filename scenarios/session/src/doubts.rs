@@ -22,6 +22,7 @@ use seedbed_model::file::intended::Harm;
 use seedbed_model::file::model::{Scenario, Step};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Fault, Instant, Syncs};
+use seedbed_text::{Text, text};
 
 pub(super) use self::growth::lagging_followers;
 use self::steady::Conditions;
@@ -135,7 +136,7 @@ impl Doubts<'_> {
                 "query-results",
                 &[],
                 &["missing-entries", "ghost-entries", "partial-results"],
-                &format!("{queries} missed a matching key or listed a wrong one"),
+                &text!("{queries} missed a matching key or listed a wrong one"),
             );
         }
         // The history shows discarded writes only if they overlap in time, or if their clients read
@@ -146,7 +147,7 @@ impl Doubts<'_> {
                 "no-discarded-conflict",
                 &["no-discarded-conflict", "no-lost-update", "durability"],
                 &["discarded-writes"],
-                &format!(
+                &text!(
                     "A replica discarded {} to resolve a conflict",
                     plural(count, "write")
                 ),
@@ -156,14 +157,14 @@ impl Doubts<'_> {
             && let Some(verdict) = self.verdicts.iter_mut().find(|it| it.check == "durability")
         {
             let reason = "it cannot tell a discarded write from an overwritten one";
-            verdict.judgement = Judgement::NotJudged(reason.to_owned());
+            verdict.judgement = Judgement::NotJudged(reason.into());
         }
     }
 
     fn doubt_self_stop(&mut self) {
         let stop = self.lifecycle.halted_without_fault().map(|node| {
             let name = self.scenario.name(node);
-            format!("{name} stopped itself, although it had no fault")
+            text!("{name} stopped itself, although it had no fault")
         });
         let (history, at) = (self.question.history, self.question.at);
         if let Some(verdict) = self.verdicts.iter_mut().find(|it| it.check == NO_SELF_STOP) {
@@ -199,7 +200,7 @@ impl Doubts<'_> {
         let measures = measures[..measures.len().min(2)].join(" or ");
         self.set(
             check,
-            format!("{harm}; if that is intended, set a bound on {measures}"),
+            text!("{harm}; if that is intended, set a bound on {measures}"),
         );
     }
 
@@ -267,7 +268,7 @@ impl Doubts<'_> {
             if check == ACROSS_DEVICES && verdict.holds().is_none() {
                 [verdict.judgement, _] = object_sessions::judge_users(&history).judgements;
             }
-            let reappeared = "A value came back after its client had seen it deleted".to_owned();
+            let reappeared = "A value came back after its client had seen it deleted".into();
             let culprit = match &verdict.judgement {
                 Judgement::Violated { first, .. } if !self.was_merged(check, first) => {
                     first.operations.last().map(|id| (*id, &first.summary))
@@ -287,7 +288,7 @@ impl Doubts<'_> {
                 let advice = advice
                     .as_deref()
                     .unwrap_or("expect this check to be violated");
-                self.set(check, format!("{finding}; if that is intended, {advice}"));
+                self.set(check, text!("{finding}; if that is intended, {advice}"));
             }
         }
     }
@@ -357,7 +358,7 @@ impl Doubts<'_> {
             (may_be_behind((*earlier)?, read) && !is_accepted).then_some(read)
         });
         if let Some(read) = doubtful {
-            let risk = format!("{} may have read from a replica that was behind", read.user);
+            let risk = text!("{} may have read from a replica that was behind", read.user);
             self.doubt_unread(object_sessions::CHECKS[0], &risk, Harm::Difference, read);
         }
     }
@@ -394,18 +395,18 @@ impl Doubts<'_> {
         let verdict = self.verdicts.iter().find(|verdict| verdict.check == check);
         if let Some(Judgement::NotJudged(reason)) = verdict.map(|verdict| &verdict.judgement) {
             let advice = self.advice(harm, example);
-            let advice = advice.map(|advice| format!("; if that does not matter, {advice}"));
+            let advice = advice.map(|advice| text!("; if that does not matter, {advice}"));
             self.set(
                 check,
-                format!("{risk}, but {reason}{}", advice.unwrap_or_default()),
+                text!("{risk}, but {reason}{}", advice.unwrap_or_default()),
             );
         }
     }
 
     /// Says how to accept harm to the key of `example`, if the protocol has `intended`.
-    fn advice(&self, harm: Harm, example: &Operation) -> Option<String> {
+    fn advice(&self, harm: Harm, example: &Operation) -> Option<Text> {
         let has_field = self.scenario.descriptor().models_databases;
-        has_field.then(|| format!("list {:?} in intended.{}", example.key, harm.field()))
+        has_field.then(|| text!("list {:?} in intended.{}", example.key, harm.field()))
     }
 
     fn accepts_all(&self, harm: Harm, is_affected: fn(&Operation) -> bool) -> bool {
@@ -428,7 +429,7 @@ impl Doubts<'_> {
         (self.scenario.expectations.iter()).any(|expectation| expectation.check == check)
     }
 
-    fn set(&mut self, check: &'static str, reason: String) {
+    fn set(&mut self, check: &'static str, reason: Text) {
         let judgement = Judgement::Undecided(reason);
         match self.verdicts.iter_mut().find(|it| it.check == check) {
             Some(verdict) => verdict.judgement = judgement,

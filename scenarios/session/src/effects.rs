@@ -7,11 +7,12 @@
 use seedbed_model::file::model::Scenario;
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_report::text::plural;
+use seedbed_sim::describe::ordinal;
 use seedbed_sim::{
     DiskFault, Effects, Fault, Impairment, Instant, LinkRule, LinkSpec, NodeId, ScheduledMessage,
 };
 use seedbed_text::words::list;
-use seedbed_view::draw::ordinal;
+use seedbed_text::{Text, text};
 
 use super::event_text;
 use super::faults::FaultEntry;
@@ -168,12 +169,15 @@ fn site_matrix_len(scenario: &Scenario) -> usize {
 }
 
 /// Returns the warnings about the inputs of one run that had no effect.
-pub(super) fn warnings(plan: &Plan, inputs: &[(Input, bool)]) -> Vec<String> {
+pub(super) fn warnings(plan: &Plan, inputs: &[(Input, bool)]) -> Vec<Text> {
     let nemeses = plan.nemeses.iter().enumerate();
     let nemeses = nemeses.filter_map(|(index, it)| nemesis_warning(&it.name, index, inputs));
     let is_idle = |it: &&(Input, bool)| !it.1 && !matches!(it.0, Input::Nemesis(..));
     let idle: Vec<Input> = inputs.iter().filter(is_idle).map(|it| it.0).collect();
-    nemeses.chain(describe(&plan.scenario, &idle, "")).collect()
+    nemeses
+        .map(Text::from)
+        .chain(describe(&plan.scenario, &idle, ""))
+        .collect()
 }
 
 /// Says how many of a nemesis's faults had an effect, unless all of them had one.
@@ -204,21 +208,21 @@ fn nemesis_warning(name: &str, index: usize, inputs: &[(Input, bool)]) -> Option
 }
 
 /// Returns the warnings about inputs that had no effect. `when` follows the words "had no effect".
-pub fn describe(scenario: &Scenario, idle: &[Input], when: &str) -> Vec<String> {
+pub fn describe(scenario: &Scenario, idle: &[Input], when: &str) -> Vec<Text> {
     let (shown, others) = idle.split_at(idle.len().min(WARNINGS_MAX));
     let warning = |input: &Input| {
         let (subject, reason) = subject_and_reason(scenario, *input);
-        let reason = reason.map_or(String::new(), |it| format!(": {it}"));
-        format!("{subject} had no effect{when}{reason}")
+        let reason = reason.map_or(Text::new(), |it| text!(": {it}"));
+        text!("{subject} had no effect{when}{reason}")
     };
     let others = (!others.is_empty()).then(|| {
         let count = plural(others.len() as u64, "more table");
-        format!("{count} of faults, links or messages had no effect{when}")
+        text!("{count} of faults, links or messages had no effect{when}")
     });
     shown.iter().map(warning).chain(others).collect()
 }
 
-fn subject_and_reason(scenario: &Scenario, input: Input) -> (String, Option<&'static str>) {
+fn subject_and_reason(scenario: &Scenario, input: Input) -> (Text, Option<&'static str>) {
     let names = |nodes: &[NodeId]| {
         list(&Vec::from_iter(
             nodes.iter().map(|it| scenario.name(*it).to_owned()),
@@ -231,15 +235,15 @@ fn subject_and_reason(scenario: &Scenario, input: Input) -> (String, Option<&'st
                 Vec::from_iter(scenario.node_ids().map(|it| scenario.name(it).to_owned()));
             let what = event_text::fault(&timed.faults[0], &all_names);
             let others = match timed.faults.len() as u64 - 1 {
-                0 => String::new(),
-                count => format!(" (and {count} more like it)"),
+                0 => Text::new(),
+                count => text!(" (and {count} more like it)"),
             };
-            let subject = format!("the fault \"{what}\"{others} at {}", timed.at);
+            let subject = text!("the fault \"{what}\"{others} at {}", timed.at);
             (subject, Some(fault_reason(&timed.faults[0])))
         }
         Input::Nemesis(index, kind) => {
             let name = &scenario.nemeses[index].name;
-            let subject = format!("the kind `{kind}` of the nemesis `{name}`");
+            let subject = text!("the kind `{kind}` of the nemesis `{name}`");
             (
                 subject,
                 (kind == "duplicate").then_some(impairment_reason(Impairment::Duplication)),
@@ -248,11 +252,11 @@ fn subject_and_reason(scenario: &Scenario, input: Input) -> (String, Option<&'st
         Input::Link(index) => {
             let LinkRule { from, to, .. } = &scenario.network.rules[index];
             let subject = if index < site_matrix_len(scenario) {
-                "the table of delays between sites".to_owned()
+                "the table of delays between sites".into()
             } else if link_groups(scenario).get(index + 1) == Some(&index) {
-                format!("the link between {} and {}", names(from), names(to))
+                text!("the link between {} and {}", names(from), names(to))
             } else {
-                format!("the link from {} to {}", names(from), names(to))
+                text!("the link from {} to {}", names(from), names(to))
             };
             (subject, Some("no message used it"))
         }
@@ -260,17 +264,17 @@ fn subject_and_reason(scenario: &Scenario, input: Input) -> (String, Option<&'st
             let RandomSetting {
                 name, impairment, ..
             } = RANDOM_SETTINGS[index];
-            (format!("`{name}`"), Some(impairment_reason(impairment)))
+            (text!("`{name}`"), Some(impairment_reason(impairment)))
         }
         Input::Message(index) => {
             let ScheduledMessage { message, .. } = scenario.messages[index];
             let (from, to) = (scenario.name(message.from), scenario.name(message.to));
             let after = match message.after {
-                Instant::ZERO => String::new(),
-                after => format!(" after {after}"),
+                Instant::ZERO => Text::new(),
+                after => text!(" after {after}"),
             };
             let (number, kind) = (ordinal(message.number), message.kind.0);
-            let subject = format!("the rule for the {number} `{kind}` from {from} to {to}{after}");
+            let subject = text!("the rule for the {number} `{kind}` from {from} to {to}{after}");
             (subject, Some("it applied to no message"))
         }
     }

@@ -1,8 +1,19 @@
 //! Formats events, faults and values as human-readable text.
 
 use seedbed_base::inspect::{Retained, SlotState};
+use seedbed_sim::RecordKind;
 pub(super) use seedbed_sim::describe::{event, fault, trigger};
-use seedbed_view::view::bytes;
+use seedbed_view::view::{Tone, bytes};
+
+/// Returns whether an event is a failure, a fault or a recovery.
+pub(super) fn tone(kind: RecordKind) -> Tone {
+    match kind {
+        RecordKind::Drop | RecordKind::Crash | RecordKind::Halt => Tone::Bad,
+        RecordKind::Fault | RecordKind::Lift => Tone::Warning,
+        RecordKind::Boot | RecordKind::Resume => Tone::Good,
+        _ => Tone::Plain,
+    }
+}
 
 /// Appends the state of a replica's log slots, if it has any, to the description of its activity.
 /// For example: `log 12 KiB: follower-1 extended, follower-2 lost`.

@@ -34,6 +34,7 @@ use seedbed_sim::{
     DiskTimes, EventId, Fault, FaultId, Instant, NetworkSpec, NodeId, NodeSpec, Outcome, RequestId,
     Seed, Span, TraceLevel,
 };
+use seedbed_text::Text;
 
 use super::contents::final_state;
 use super::driver::Planned;
@@ -415,7 +416,9 @@ impl Play {
             at: found.at,
         };
         let mut report = common_report(plan, lifecycle, judged, &bounds, &end);
-        report.warnings.extend(found.warnings);
+        report
+            .warnings
+            .extend(found.warnings.into_iter().map(Text::from));
         report
     }
 }

@@ -17,6 +17,7 @@ use seedbed_model::trace::{TraceEvent, What};
 use seedbed_ordered::SortedMap;
 use seedbed_report::roles::label_when_deposed;
 use seedbed_sim::{EventId, Fault, Instant, Span};
+use seedbed_text::{Piece, Text, text};
 use seedbed_view::view::{AnomalyView, IncidentKind, IncidentView};
 
 use super::Session;
@@ -69,7 +70,7 @@ pub fn outages_for<'a>(
 }
 
 impl Collector<'_> {
-    fn add(&mut self, moment: Moment<'_>, summary: &str) -> &mut IncidentView {
+    fn add(&mut self, moment: Moment<'_>, summary: impl Piece) -> &mut IncidentView {
         // Findings about the same reply form one incident, regardless of how their checkers
         // classify it.
         let is_reply = matches!(moment.event.what, What::Reply { .. })
@@ -80,7 +81,7 @@ impl Collector<'_> {
             event: moment.event.event,
             kind: moment.kind,
             title: moment.kind.title().to_owned(),
-            summary: summary.to_owned(),
+            summary: text!("{summary}"),
             guarantees: Vec::new(),
             anomaly: None,
             operation: moment.operation.map(|it| it.id),
@@ -113,7 +114,7 @@ impl Collector<'_> {
         };
         self.add(
             moment,
-            &format!(
+            &text!(
                 "{} took over, but {} kept serving clients",
                 new.leader,
                 label_when_deposed(&old.leader)
@@ -133,12 +134,13 @@ impl Collector<'_> {
             let count = counts.entry(moment.event.event).or_default();
             *count += 1;
             let lost = match *count {
-                1 => format!("{} ({})", the_update(update), object(update)),
-                count => format!("{count} writes"),
+                1 => text!("{} ({})", the_update(update), object(update)),
+                count => text!("{count} writes"),
             };
-            self.add(moment, "").summary = format!(
+            self.add(moment, "").summary = text!(
                 "the failover to {} lost {lost} that {} had acknowledged",
-                failover.new.leader, failover.old.leader
+                failover.new.leader,
+                failover.old.leader
             );
         }
     }
@@ -158,7 +160,7 @@ impl Collector<'_> {
                 {
                     let incident = self.add(
                         moment,
-                        &format!(
+                        &text!(
                             "no {}{selection} was served for {}",
                             selection.noun(),
                             outage.length()
@@ -174,22 +176,22 @@ impl Collector<'_> {
 }
 
 /// Returns a finding's summary, reworded if it would be misleading at the time of the incident.
-fn summary(run: &Recording<'_>, finding: &AnomalyView, moment: Moment<'_>) -> String {
+fn summary(run: &Recording<'_>, finding: &AnomalyView, moment: Moment<'_>) -> Text {
     // Some checkers describe a result that comes long after the incident.
     let is_early = moment.event.at < finding.at;
     let divergent_keys = run.evidence.divergence().map_or(0, |it| it.keys);
     match finding.guarantee.name {
         "convergence" if divergent_keys > 1 => {
-            format!("the replicas ended with different values of {divergent_keys} keys")
+            text!("the replicas ended with different values of {divergent_keys} keys")
         }
         // A loss that was seen before the end is not about the final contents.
         "durability" if finding.at < run.last.at => finding.summary.clone(),
         "durability" | "no-duplicated-effect" | dataflow::STUCK_CONSUMER | dataflow::RECOVERY
             if is_early =>
         {
-            format!("in the end, {}", finding.summary)
+            text!("in the end, {}", finding.summary)
         }
-        "no-sibling-explosion" if is_early => format!("later, {}", finding.summary),
+        "no-sibling-explosion" if is_early => text!("later, {}", finding.summary),
         _ => finding.summary.clone(),
     }
 }
@@ -231,7 +233,7 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
     if dataflow::CATALOG.iter().any(|entry| entry.name == check)
         || run.evidence.clues().is_some() && [dataflow::LOST_UPDATE, "convergence"].contains(&check)
     {
-        let cause = run.cause(finding, |_| String::new());
+        let cause = run.cause(finding, |_| Text::new());
         return at(kind, cause.and_then(|it| it.moment));
     }
     match (check, culprit) {

@@ -5,7 +5,7 @@ use seedbed_base::replication::state;
 use seedbed_sim::NodeId;
 use seedbed_store::store::view::{inside, plain_key};
 use seedbed_view::view::{
-    FactView, MainPicture, ProtocolSection, SectionKind, StorageView, Window, bytes,
+    FactKind, FactView, MainPicture, ProtocolSection, SectionKind, StorageView, Window, bytes,
 };
 
 use super::core::Core;
@@ -79,7 +79,7 @@ fn start(start: &StartStatus) -> FactView {
             "in {}: read {records} records ({read}), replayed {} entries of the replicated log{torn}",
             start.took, start.replayed
         ),
-        is_under_way: false,
+        kind: FactKind::Recovery,
         rank: 5,
     }
 }

@@ -35,6 +35,7 @@ impl Session {
             cause: heard.record.cause,
             node: Some(heard.record.node),
             kind: heard.record.kind.name().to_owned(),
+            tone: event_text::tone(heard.record.kind),
             text: event_text::event(&heard.record, heard.kind, &|id| {
                 &self.plan.names[id.index()]
             }),

@@ -7,6 +7,7 @@ use seedbed_checkers::checkers::{CheckId, Judgement, Support, Terms, Verdict, Wi
 use seedbed_model::cluster::StepLog;
 use seedbed_search::Panic;
 use seedbed_sim::{EventId, RecordKind};
+use seedbed_text::text;
 use seedbed_text::visible;
 
 use super::core::{Core, anomaly_view};
@@ -53,8 +54,14 @@ impl Core {
             self.cluster.now(),
             visible::line(&summary.replace('\n', " ")).into_owned(),
         );
-        let story = vec![format!("At {at}, {summary}.")];
-        let witness = Witness::new(&self.lifecycle.history, Vec::new(), at, summary, story);
+        let story = vec![text!("At {at}, {summary}.")];
+        let witness = Witness::new(
+            &self.lifecycle.history,
+            Vec::new(),
+            at,
+            summary.into(),
+            story,
+        );
         self.anomalies.push(Arc::new(anomaly_view(
             CheckId::plain(check),
             witness.clone(),

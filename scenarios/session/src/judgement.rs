@@ -16,6 +16,7 @@ use seedbed_model::families::checks::{FinishedRun, Judged, Support};
 use seedbed_model::file::model::{Scenario, Writes};
 use seedbed_report::{BoundFinding, Excuse, Fit};
 use seedbed_sim::{Instant, Span, TraceLevel};
+use seedbed_text::text;
 use seedbed_view::view::{AnomalyView, ExpectationView};
 
 use super::core::{Core, anomaly_view};
@@ -121,7 +122,7 @@ fn judge_expected(scenario: &Scenario, question: &Question<'_>, verdicts: &mut V
             None => Verdict {
                 check: asked.check,
                 terms: asked.terms,
-                judgement: Judgement::NotJudged(checkers::invariants::UNDECLARED.to_owned()),
+                judgement: Judgement::NotJudged(checkers::invariants::UNDECLARED.into()),
             },
         });
     }
@@ -255,7 +256,7 @@ pub(super) fn judge(
         let about_values = verdicts
             .iter_mut()
             .filter(|it| it.check.starts_with("durability"));
-        about_values.for_each(|it| it.judgement = Judgement::NotJudged(why.to_owned()));
+        about_values.for_each(|it| it.judgement = Judgement::NotJudged(why.into()));
     }
     if family.descriptor().has_one_log {
         judge_durability_by_log(&lifecycle.history, &mut verdicts);
@@ -268,7 +269,7 @@ pub(super) fn judge(
             it.holds() == Some(true) || it.check == "liveness" && lifecycle.has_panicked()
         });
         holding.for_each(|verdict| {
-            verdict.judgement = Judgement::NotJudged(format!("the run was aborted: {why}"));
+            verdict.judgement = Judgement::NotJudged(text!("the run was aborted: {why}"));
         });
     }
     support.splice(..0, judged.support);
@@ -340,15 +341,17 @@ fn history_of(plan: &Plan) -> History {
 fn mark_undecided(state: &FinalState, support: &[(&str, Support)], verdicts: &mut [Verdict]) {
     for verdict in verdicts {
         let reason = match &verdict.judgement {
-            Judgement::NotJudged(reason) => Some(reason)
+            Judgement::NotJudged(reason) => Some(reason.clone())
                 .filter(|it| state.unsettled.as_ref().is_some_and(|why| it.contains(why))),
             Judgement::Holds => support.iter().find_map(|it| match it {
-                (check, Support::Doubt(reason)) if *check == verdict.check => Some(reason),
+                (check, Support::Doubt(reason)) if *check == verdict.check => {
+                    Some(reason.as_str().into())
+                }
                 _ => None,
             }),
             _ => None,
         };
-        if let Some(reason) = reason.cloned() {
+        if let Some(reason) = reason {
             verdict.judgement = Judgement::Undecided(reason);
         }
     }
@@ -358,7 +361,7 @@ fn mark_undecided(state: &FinalState, support: &[(&str, Support)], verdicts: &mu
 fn withhold(scenario: &Scenario, verdicts: &mut [Verdict]) {
     for verdict in verdicts {
         if let Some(why) = scenario.why_withheld(verdict.check) {
-            verdict.judgement = Judgement::Undecided(why.to_owned());
+            verdict.judgement = Judgement::Undecided(why.into());
         }
     }
 }
@@ -414,7 +417,7 @@ fn judge_liveness_by_probes(why: &str, question: &Question<'_>, verdicts: &mut [
     for verdict in verdicts.iter_mut().filter(|it| it.check == "liveness") {
         *verdict = entry.verdict(&question, verdict.terms);
         if verdict.holds() == Some(true) {
-            verdict.judgement = Judgement::NotJudged(why.to_owned());
+            verdict.judgement = Judgement::NotJudged(why.into());
         }
     }
 }

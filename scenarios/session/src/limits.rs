@@ -129,7 +129,7 @@ impl Core {
         let reason = "the run was stopped at a limit";
         let mut verdicts = verdicts(plan, self);
         for verdict in &mut verdicts {
-            verdict.judgement = Judgement::NotJudged(reason.to_owned());
+            verdict.judgement = Judgement::NotJudged(reason.into());
         }
         self.final_verdicts = Some(verdicts.into());
         self.met = vec![None; plan.scenario.expectations.len()];

@@ -12,7 +12,7 @@ use seedbed_sim::NodeId;
 use seedbed_storage::{Inspection, Structure};
 use seedbed_store::store::view::plain_key;
 use seedbed_text::words::plural;
-use seedbed_view::view::{FactView, InsideView, PartKind, ShapeView};
+use seedbed_view::view::{FactKind, FactView, InsideView, PartKind, ShapeView};
 
 use super::core::Core;
 use super::plan::Plan;
@@ -86,7 +86,7 @@ impl ReadPath {
         let fact = FactView {
             label: "read path".to_owned(),
             text: self.describe(),
-            is_under_way: false,
+            kind: FactKind::Other,
             rank: 0,
         };
         inside.facts.insert(0, fact);

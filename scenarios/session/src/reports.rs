@@ -9,6 +9,7 @@ use seedbed_report::{
     NemesisReport, Report, StorageReport, VerdictReport,
 };
 use seedbed_sim::Instant;
+use seedbed_text::Text;
 
 use super::core::Core;
 use super::judgement::{FinalJudgement, is_faulty_script, told, verdicts};
@@ -93,7 +94,7 @@ pub(super) fn common_report(
         faults: faults.collect(),
         loss: judged.loss,
         divergence: judged.divergence.filter(|it| it.keys > 0),
-        warnings,
+        warnings: warnings.into_iter().map(Text::from).collect(),
         ..Report::new(history)
     }
 }
@@ -146,7 +147,9 @@ pub(super) fn report(plan: &Plan, core: &Core, telling: ProofDetail) -> Report {
         ..common_report(plan, &core.lifecycle, judged, &core.bounds, &end)
     };
     leadership::add_to_report(plan, core, &mut report);
-    report.warnings.extend_from_slice(&core.changes.warnings);
+    report
+        .warnings
+        .extend(core.changes.warnings.iter().cloned().map(Text::from));
     if let Some(inputs) = core
         .input_effects
         .as_ref()

@@ -9,6 +9,7 @@ use seedbed_checkers::measures::{self, Outage, Selection, WrongQuery, without_su
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{EventId, Instant, Span, TraceLevel};
 use seedbed_text::words::list;
+use seedbed_text::{Text, text};
 use seedbed_view::view::{IncidentKind, IncidentView, ticks};
 
 use super::Session;
@@ -38,7 +39,7 @@ pub(super) fn symptoms(plan: &Plan, core: &Core, run: &Session) -> Vec<Arc<Incid
     all.into_iter().map(Arc::new).collect()
 }
 
-fn symptom(kind: IncidentKind, (at, event): (Instant, EventId), summary: String) -> IncidentView {
+fn symptom(kind: IncidentKind, (at, event): (Instant, EventId), summary: Text) -> IncidentView {
     IncidentView {
         at,
         event,
@@ -66,7 +67,7 @@ fn outage(core: &Core, outage: Outage, selection: Selection<'_>) -> Option<Incid
     let trace = core.cluster.trace();
     let last = EventId(trace.first_at(outage.to + Span::from_nanos(1)).0 - 1);
     let outage = without_success(&core.lifecycle.history, outage, selection);
-    let summary = format!(
+    let summary = text!(
         "no {}{selection} was served for {}, since {}",
         selection.noun(),
         ticks::short(outage.length()),
@@ -85,17 +86,17 @@ fn wrong_result(history: &History, query: &WrongQuery) -> Option<IncidentView> {
         let mut named = Vec::from_iter(keys.iter().take(KEYS_MAX).cloned());
         named.extend((keys.len() > KEYS_MAX).then(|| format!("{} more", keys.len() - KEYS_MAX)));
         let remark = remark[usize::from(keys.len() > 1)];
-        (!keys.is_empty()).then(|| format!("{verb} {}, which {remark}", list(&named)))
+        (!keys.is_empty()).then(|| text!("{verb} {}, which {remark}", list(&named)))
     };
     let clauses = [
         clause("lists", &query.ghosts, ["does not match", "do not match"]),
         clause("omits", &query.missing, ["matches", "match"]),
     ];
-    let summary = format!(
+    let summary = text!(
         "{}'s query `{}` {}",
         operation.user,
         operation.function.argument()?,
-        Vec::from_iter(clauses.into_iter().flatten()).join(", and ")
+        Text::join(clauses.into_iter().flatten(), ", and ")
     );
     Some(IncidentView {
         operation: Some(operation.id),
@@ -108,7 +109,7 @@ fn missed_bound(run: &Session, bound: &Bound) -> Option<IncidentView> {
     let number = run.measure(&[(entry, bound.subject.clone())]).ok()?[0]?;
     let limit = missed_limit(bound, number)?;
     let side = if number > limit { "above" } else { "below" };
-    let summary = format!(
+    let summary = text!(
         "{} is {}, {side} its bound of {}",
         measure_label(entry, &bound.subject),
         amount_text(entry, number),

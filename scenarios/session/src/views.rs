@@ -10,7 +10,8 @@ use seedbed_model::cluster::InFlightMessage;
 use seedbed_model::cluster::recorder::Contents;
 use seedbed_sim::{ChunkedVec, EventId, Instant, NodeId, NodeState, RecordKind, Span, WallTime};
 use seedbed_view::view::{
-    self, FaultView, LogLine, MessageView, NodeView, OperationState, OperationView, View, Window,
+    self, FaultView, LogLine, MessageView, NodeRole, NodeView, OperationState, OperationView, View,
+    Window,
 };
 
 use super::core::Core;
@@ -93,15 +94,17 @@ fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
         .flatten();
     let clocks = cluster.clocks(id);
     let true_wall = WallTime::AT_WORLD_START + cluster.now().since(Instant::ZERO);
-    let own_role = plan.scenario.family().role_name(id);
+    let own_role = plan.scenario.family().role(id);
+    let deployment = process.and_then(Inspect::deployment);
     NodeView {
         id,
         name: plan.names[id.index()].clone(),
         site: plan.scenario.site(id).to_owned(),
-        role: own_role
-            .filter(|_| is_replica)
-            .unwrap_or(role_name(role))
-            .to_owned(),
+        role: own_role.filter(|_| is_replica).unwrap_or(shown_role(role)),
+        is_unassigned: deployment
+            .as_ref()
+            .is_some_and(|deployment| deployment.is_unassigned),
+        phase: deployment.map(|deployment| deployment.phase),
         is_replica,
         state: match cluster.node_state(id) {
             NodeState::Up => view::NodeState::Up,
@@ -162,17 +165,17 @@ fn expected_role(plan: &Plan, id: NodeId) -> Role {
     }
 }
 
-fn role_name(role: Role) -> &'static str {
+fn shown_role(role: Role) -> NodeRole {
     match role {
-        Role::Leader => "leader",
-        Role::Follower => "follower",
-        Role::Replica => "replica",
-        Role::Head => "head",
-        Role::Middle => "middle",
-        Role::Tail => "tail",
-        Role::Spare => "spare",
-        Role::Client => "client",
-        Role::Service => "service",
+        Role::Leader => NodeRole::Leader,
+        Role::Follower => NodeRole::Follower,
+        Role::Replica => NodeRole::Replica,
+        Role::Head => NodeRole::Head,
+        Role::Middle => NodeRole::Middle,
+        Role::Tail => NodeRole::Tail,
+        Role::Spare => NodeRole::Spare,
+        Role::Client => NodeRole::Client,
+        Role::Service => NodeRole::Service,
     }
 }
 
@@ -381,6 +384,7 @@ fn line_for(audience: Audience, plan: &Plan, core: &Core, event: EventId) -> Opt
         cause: record.cause,
         node: (!from_world).then_some(record.node),
         kind: record.kind.name().to_owned(),
+        tone: event_text::tone(record.kind),
         text: text.unwrap_or_else(|| event_text::event(record, trace.kind_of(record), &name)),
     })
 }

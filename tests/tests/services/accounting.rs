@@ -307,7 +307,7 @@ pub(super) fn support(text: &str, check: &str) -> Result<String, String> {
         .expect(check);
     assert_ne!(verdict.ruling(), Some(false), "{verdict:?}");
     let json: serde_json::Value = serde_json::from_str(&report.to_json()).unwrap();
-    verdict.reason().map(str::to_owned).map_or_else(
+    verdict.reason().map(ToString::to_string).map_or_else(
         || Ok(json["evidence"][check].as_str().unwrap().to_owned()),
         Err,
     )

@@ -7,6 +7,9 @@ fn warnings(steps: &str, rest: &str) -> Vec<String> {
     run(&under_load(r#"api.put k {"paid": true}"#, 1, &rest), 1)
         .report()
         .warnings
+        .into_iter()
+        .map(String::from)
+        .collect()
 }
 
 #[test]

@@ -81,7 +81,11 @@ fn failures(report: &Report) -> Vec<String> {
         .filter(|it| it.ruling() != Some(true));
     let why = |it: &seedbed_report::VerdictReport| match it.violation() {
         Some(violation) => violation.summary.clone(),
-        None => it.reason().unwrap_or_default().to_owned(),
+        None => it
+            .reason()
+            .map(ToString::to_string)
+            .unwrap_or_default()
+            .into(),
     };
     failed
         .map(|it| format!("{}: {}", it.check, why(it)))

@@ -13,8 +13,9 @@ mod pattern;
 mod time;
 
 pub use pattern::Pattern;
-pub use seedbed_text::layout::{fit, width};
-pub use time::{HOUR_NANOS, exact_millis, millis, parse_span, short};
+pub(crate) use seedbed_text::layout::{fit, width};
+pub(crate) use seedbed_view::view::ticks::short;
+pub use time::{HOUR_NANOS, exact_millis, millis, parse_span};
 pub(crate) use time::{clock, moment, with_short_times};
 
 /// Returns the line with its control characters escaped.

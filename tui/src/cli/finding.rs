@@ -9,6 +9,7 @@ use seedbed_model::file::Scenario;
 use seedbed_report::run_command;
 use seedbed_session::{self as session, Keep, determinism};
 use seedbed_sim::Seed;
+use seedbed_text::Text;
 use serde_json::{Value, json};
 
 use super::arguments::JobsArgs;
@@ -151,10 +152,10 @@ impl Saved {
         )
     }
 
-    fn causes(&self, env: &Environment) -> Vec<String> {
+    fn causes(&self, env: &Environment) -> Vec<Text> {
         let Finding { scenario, seed, .. } = &self.finding;
         if !self.is_repeatable {
-            return vec![UNEXPLAINED.to_owned()];
+            return vec![UNEXPLAINED.into()];
         }
         let open = |keep| session::open("", scenario.clone(), *seed, keep);
         let mut run = open(Keep::Digest);
@@ -186,7 +187,7 @@ pub(super) fn example(
         let open = || open(Keep::Everything);
         why::explain_file(&mut report, scenario, text, &open, lab);
     } else {
-        report.cause = vec![UNEXPLAINED.to_owned()];
+        report.cause = vec![UNEXPLAINED.into()];
     }
     report.answer_text(label, output::width())
 }

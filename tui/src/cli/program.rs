@@ -223,7 +223,7 @@ pub(super) fn check_repetition(report: &mut Report, record: &Record) {
     {
         execution.repeatable = false;
         let warning = format!("{node} {}", Problem::Diverged);
-        report.warnings.push(warning);
+        report.warnings.push(warning.into());
     }
 }
 

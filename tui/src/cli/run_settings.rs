@@ -8,6 +8,7 @@ use seedbed_model::file::ScenarioFile;
 use seedbed_report::{ChangedRun, Report};
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
+use seedbed_text::Text;
 
 use super::Environment;
 use super::arguments::Format;
@@ -70,7 +71,7 @@ impl Configured {
         let lab = explore_command_for(&report.program, &self.file.name, &self.settings, seed, None);
         let has_violation = report.verdicts.iter().any(|it| it.is_violated());
         if has_violation && finding::is_irregular(&self.file.scenario, seed) {
-            report.cause = vec![finding::UNEXPLAINED.to_owned()];
+            report.cause = vec![finding::UNEXPLAINED.into()];
         } else {
             why::explain_file(
                 &mut report,
@@ -84,7 +85,7 @@ impl Configured {
             output::tell(&format!("The node's backtrace:\n{backtrace}"));
         }
         let warnings = &mut report.warnings;
-        warnings.splice(..0, self.file.warnings());
+        warnings.splice(..0, self.file.warnings().into_iter().map(Text::from));
         let width = layout.width.unwrap_or_else(output::width);
         Settings::of(&self.file.name, &self.file.scenario, &self.settings).apply_to(&mut report);
         let exit = options

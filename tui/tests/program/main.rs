@@ -30,6 +30,7 @@ mod isolated_programs;
 mod lab;
 mod machines;
 mod mutant_programs;
+mod names;
 mod new;
 mod outcomes;
 mod pictures;

@@ -28,7 +28,7 @@ use super::{
     Activity, Body, Encoded, Failure, Gauges, Message, Note, Operation, Planted, Request, Service,
     System, Timer, Usage, Version,
 };
-use seedbed_base::inspect::{Inspect, Rest, Status};
+use seedbed_base::inspect::{Deployment, Inspect, Rest, Status};
 use seedbed_base::replication::node_role::NodeRole;
 
 pub use lifecycle::Phase;
@@ -435,6 +435,13 @@ impl Instance {
 impl Inspect for Instance {
     fn waiting(&self) -> u64 {
         (self.state.queue.len() + self.state.mail_count) as u64
+    }
+
+    fn deployment(&self) -> Option<Deployment> {
+        Some(Deployment {
+            phase: self.phase.to_string(),
+            is_unassigned: self.phase == Phase::Unassigned,
+        })
     }
 
     fn status(&self) -> Status {

@@ -21,11 +21,12 @@
 
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, Span};
+use seedbed_text::{Part, Text, text};
 
 use crate::history::{Operation, OperationId};
 use crate::measures::{Access, Outage, Selection, outages_by_group};
 
-use super::story::{clock, object, tell, user};
+use super::story::{object, tell, user};
 use super::{
     CatalogEntry, Disturbance, IncidentKind, JudgeKind, Question, Ruling, Term, Unsupported,
     Witness,
@@ -89,10 +90,7 @@ fn check_only(question: &Question<'_>, access: Option<Access>) -> Result<Ruling,
         failed,
     };
     if !question.history.operations().any(|it| includes(access, it)) {
-        return Ok(Ruling::undecided(format!(
-            "there were no {}s",
-            noun(access)
-        )));
+        return Ok(Ruling::undecided(text!("there were no {}s", noun(access))));
     }
     if terms.outage.is_none() && terms.recovery.is_none() && terms.failures.is_none() {
         let longest = outages_by_group(question.history, access, Span::ZERO)
@@ -100,7 +98,7 @@ fn check_only(question: &Question<'_>, access: Option<Access>) -> Result<Ruling,
             .map(|(outage, _)| outage.length())
             .max()
             .unwrap_or_default();
-        return Ok(Ruling::undecided(format!(
+        return Ok(Ruling::undecided(text!(
             "no bound was given; the longest client outage took {longest}, and {} operations were not served",
             judge.failed.len()
         )));
@@ -164,19 +162,19 @@ impl<'a> Judge<'a> {
             });
             within.extend(hung.map(|it| it.id));
         }
-        let reason = format!(
+        let reason = text!(
             "From {} to {} no {}{selection} was served, an outage of {}; the limit is {most}: availability is violated.",
             outage.from,
             outage.to,
             selection.noun(),
             outage.length()
         );
-        let summary = format!(
+        let summary = text!(
             "{} was served for {}, with {} {} tried",
             if selection == Selection::default() {
-                "nobody".to_owned()
+                "nobody".into()
             } else {
-                format!("no {}{selection}", selection.noun())
+                text!("no {}{selection}", selection.noun())
             },
             outage.length(),
             within.len(),
@@ -212,10 +210,10 @@ impl<'a> Judge<'a> {
         } else {
             " while a fault was active"
         };
-        let reason = format!(
+        let reason = text!(
             "{count} operations were not served{when}; the limit is {most}: availability is violated."
         );
-        let summary = format!("{count} operations were not served{when}");
+        let summary = text!("{count} operations were not served{when}");
         let operation = self.question.history.operation(*one_too_many.last()?);
         let (from, to) = (operation.invoked_at, ended(operation));
         Some(self.told(one_too_many, from, to, summary, reason))
@@ -223,10 +221,10 @@ impl<'a> Judge<'a> {
 
     /// Returns a witness for each operation that failed even though it started after the recovery
     /// period of every earlier fault had ended.
-    fn recovery(&self, most: Span) -> Result<Vec<Witness>, String> {
+    fn recovery(&self, most: Span) -> Result<Vec<Witness>, Text> {
         let clear = clear_stretches(self.faults());
         if self.faults().is_empty() || clear.is_empty() {
-            return Err("no fault is known to have ended".to_owned());
+            return Err("no fault is known to have ended".into());
         }
         let unserved = self.failed.iter().filter_map(|it| {
             let stretch = clear.iter().rev().find(|(from, _)| *from <= it.invoked_at);
@@ -235,11 +233,11 @@ impl<'a> Judge<'a> {
             late.then_some((*it, from))
         });
         let told = unserved.map(|(it, from)| {
-            let reason = format!(
+            let reason = text!(
                 "The last fault ended at {from}, {} before this request; the recovery limit is {most}: availability is violated.",
                 it.invoked_at.since(from)
             );
-            let summary = format!(
+            let summary = text!(
                 "{} asked for {} and was not served, {} after the last fault was lifted",
                 user(it),
                 object(it),
@@ -257,8 +255,8 @@ impl<'a> Judge<'a> {
         operations: &[OperationId],
         from: Instant,
         to: Instant,
-        summary: String,
-        reason: String,
+        summary: Text,
+        reason: Text,
     ) -> Witness {
         let history = self.question.history;
         let split = operations
@@ -270,19 +268,19 @@ impl<'a> Judge<'a> {
             .faults()
             .iter()
             .filter(|it| it.from <= to && it.to.is_none_or(|lifted| lifted >= from));
-        let mut story: Vec<String> = held
+        let mut story: Vec<Text> = held
             .map(|it| {
-                let until = it.to.map_or_else(
-                    || "to the end".to_owned(),
-                    |lifted| format!("until {lifted}"),
-                );
-                format!("{}  fault, {until}: {}", clock(it.from), it.what)
+                let until = it
+                    .to
+                    .map_or_else(|| "to the end".into(), |lifted| text!("until {lifted}"));
+                let what = Text::part(Part::Fault, &it.what);
+                text!("{}  fault, {until}: {what}", Text::date(it.from))
             })
             .collect();
         story.extend(first.iter().map(|&id| tell(history, id)));
         let between = operations.len() - first.len() - last.len();
         if between > 0 {
-            story.push(format!("And {between} more."));
+            story.push(text!("And {between} more."));
         }
         story.extend(last.iter().map(|&id| tell(history, id)));
         story.push(reason);

@@ -23,6 +23,8 @@
 //! to *other* sessions' writes, so a session need not see its own. The check takes O(n · chains)
 //! time. It stores two clocks per operation, and this memory counts against the budget.
 
+use seedbed_text::text;
+
 use super::acts::{Acts, Judged, Objects, Role, Source, describe, settle};
 use super::causal::order::{CausalOrder, NoOrder, links, pattern_witness};
 use super::story::object;
@@ -86,15 +88,14 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
         let key = object(history.operation(act.operation));
         let known = match effect {
             Some(effect) if effect == newer => missed,
-            Some(effect) => format!(
+            Some(effect) => text!(
                 "{}, which depends on {missed}",
                 describe(history, &acts.all[effect])
             ),
-            None => format!("{missed} or one of its effects"),
+            None => text!("{missed} or one of its effects"),
         };
-        let why = format!(
-            "the session had seen {known}, but its later read of {key} returned older data"
-        );
+        let why =
+            text!("the session had seen {known}, but its later read of {key} returned older data");
         let causes = effect.map_or_else(Vec::new, |effect| links(acts, newer, effect));
         let shown: Vec<usize> = older
             .into_iter()

@@ -6,6 +6,7 @@
 //! O(replicas × keys) time. There is no verdict while replication is still in progress.
 
 use seedbed_sim::Instant;
+use seedbed_text::{Text, text};
 
 use crate::history::{History, OperationId};
 
@@ -39,13 +40,12 @@ fn diverged(history: &History, state: &FinalState, key: &str, at: Instant) -> Wi
     operations.sort_unstable();
     operations.dedup();
 
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     story.extend(held.iter().map(|it| it.line(at)));
     story.push(
-        "Replication has settled, but the replicas still differ: convergence is violated."
-            .to_owned(),
+        "Replication has settled, but the replicas still differ: convergence is violated.".into(),
     );
-    let summary = format!(
+    let summary = text!(
         "the replicas ended with different values of {}",
         held[0].key_name()
     );

@@ -5,7 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use super::story::{clock, shorten};
+use seedbed_text::{Text, text};
+
+use super::story::shorten;
 use super::{
     CatalogEntry, IncidentKind, JudgeKind, Judgement, Question, Ruling, Terms, Verdict, Witness,
 };
@@ -36,7 +38,7 @@ pub struct Entries {
 pub fn verdict(question: &Question<'_>, entries: Option<&Entries>) -> Verdict {
     let judgement = match (question.contents(), entries) {
         (Err(reason), _) => Judgement::NotJudged(reason),
-        (_, None) => Judgement::NotJudged("the index could not be read".to_owned()),
+        (_, None) => Judgement::NotJudged("the index could not be read".into()),
         (_, Some(entries)) => compare(question, entries),
     };
     Verdict {
@@ -53,13 +55,13 @@ fn compare(question: &Question<'_>, entries: &Entries) -> Judgement {
     };
     let key = shorten(&entry.0);
     let summary = if entries.required.contains(entry) {
-        format!("the global index lacks an entry for {key}")
+        text!("the global index lacks an entry for {key}")
     } else {
-        format!("the global index lists {key} under a word that it does not contain")
+        text!("the global index lists {key} under a word that it does not contain")
     };
     let story = vec![
-        format!("{}  in the end, {summary}", clock(question.at)),
-        "No update of the index is pending, so searches will stay wrong.".to_owned(),
+        text!("{}  in the end, {summary}", Text::date(question.at)),
+        "No update of the index is pending, so searches will stay wrong.".into(),
     ];
     let first = Witness::new(question.history, Vec::new(), question.at, summary, story).into();
     Judgement::Violated {

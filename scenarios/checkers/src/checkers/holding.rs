@@ -5,8 +5,9 @@
 
 use seedbed_sim::Instant;
 use seedbed_text::words::list;
+use seedbed_text::{Text, text};
 
-use super::story::{abbreviate, clock, labelled, quote, shorten};
+use super::story::{abbreviate, labelled, quote, shorten};
 use super::{FinalState, fingerprint};
 use crate::history::{History, Value};
 
@@ -63,14 +64,14 @@ impl<'a> Holding<'a> {
 
     /// Describes the replicas as the subject of a sentence, such as `f1`, `f1 and f2`,
     /// `all 3 replicas` or `4 of 9 replicas`.
-    pub(super) fn replicas(&self) -> String {
+    pub(super) fn replicas(&self) -> Text {
         let (names, total) = (self.names(), self.state.replicas_of(self.key).count());
         match &names[..] {
-            [only] => only.clone(),
-            [_, _] if total == 2 => "both replicas".to_owned(),
-            _ if names.len() == total => format!("all {total} replicas"),
-            _ if names.len() <= NAMED_MAX => list(&names),
-            _ => format!("{} of {total} replicas", names.len()),
+            [only] => only.clone().into(),
+            [_, _] if total == 2 => "both replicas".into(),
+            _ if names.len() == total => text!("all {total} replicas"),
+            _ if names.len() <= NAMED_MAX => list(&names).into(),
+            _ => text!("{} of {total} replicas", names.len()),
         }
     }
 
@@ -80,38 +81,38 @@ impl<'a> Holding<'a> {
     }
 
     /// Returns the subject and verb, such as `f1 holds` or `f1 and f2 hold`.
-    pub(super) fn replicas_hold(&self) -> String {
-        format!("{} {}", self.replicas(), self.verb())
+    pub(super) fn replicas_hold(&self) -> Text {
+        text!("{} {}", self.replicas(), self.verb())
     }
 
     /// Returns a line for a violation report, such as
     /// `60000.000 ms  f1 and f2 hold x = "a" in the end`.
-    pub(super) fn line(&self, at: Instant) -> String {
+    pub(super) fn line(&self, at: Instant) -> Text {
         let key = self.key_name();
         let count = self.count();
         let fact = match self.value {
             Some(value) => {
                 // No operation need have this value, so only a fingerprint tells the witness of it.
                 let quoted = match value {
-                    Value::Text(text) => fingerprint::append(&abbreviate(value), text),
+                    Value::Text(text) => fingerprint::append(abbreviate(value), text),
                     _ => quote(value),
                 };
-                format!("{} {key} = {quoted}", self.replicas_hold())
+                text!("{} {key} = {quoted}", self.replicas_hold())
             }
-            None if count == 1 => format!("{} does not hold {key}", self.replicas()),
+            None if count == 1 => text!("{} does not hold {key}", self.replicas()),
             None if count == self.state.replicas_of(self.key).count() => {
-                format!("no replica holds {key}")
+                text!("no replica holds {key}")
             }
-            None => format!("{} do not hold {key}", self.replicas()),
+            None => text!("{} do not hold {key}", self.replicas()),
         };
-        format!("{}  {fact} in the end", clock(at))
+        text!("{}  {fact} in the end", Text::date(at))
     }
 
     /// Returns the key as it appears in a violation report.
-    pub(super) fn key_name(&self) -> String {
+    pub(super) fn key_name(&self) -> Text {
         match self.key {
-            "" => "the object".to_owned(),
-            key => shorten(key),
+            "" => "the object".into(),
+            key => shorten(key).into(),
         }
     }
 

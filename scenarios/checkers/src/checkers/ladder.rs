@@ -5,6 +5,8 @@
 //! later. With some checkers, a violation may also be [withdrawn](OnlineChecker::has_withdrawn) if
 //! a later event explains it.
 
+use seedbed_text::Text;
+
 use crate::history::{History, HistoryEvent, Place};
 
 use super::{
@@ -270,7 +272,7 @@ impl Rung {
 
     /// Returns the first violation if there is one, or the reason why the history cannot be
     /// checked.
-    fn first_violation(&self, history: &History) -> Result<Option<&Witness>, String> {
+    fn first_violation(&self, history: &History) -> Result<Option<&Witness>, Text> {
         if let Some(reason) = super::beyond_keys(history) {
             return Err(reason);
         }

@@ -11,7 +11,8 @@
 //! The check uses the results recorded in the [final state](super::FinalState), and takes
 //! O(clients) time. There is no verdict on a host that cannot send probes.
 
-use super::story::clock;
+use seedbed_text::{Text, text};
+
 use super::{Question, Ruling, Unsupported, Witness};
 
 /// The maximum number of clients that send probes.
@@ -20,8 +21,8 @@ pub const PROBES_MAX: usize = 64;
 /// See the [module](self).
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let at = question.at;
-    let witness = |summary: String, last: &str| {
-        let story = vec![format!("{}  {summary}", clock(at)), last.to_owned()];
+    let witness = |summary: Text, last: &str| {
+        let story = vec![text!("{}  {summary}", Text::date(at)), last.into()];
         Witness::new(question.history, Vec::new(), at, summary, story)
     };
     let Some(state) = question.finals else {
@@ -30,7 +31,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         ));
     };
     if let Some(reason) = &state.unsettled {
-        let summary = format!("the cluster did not settle: {reason}");
+        let summary = text!("the cluster did not settle: {reason}");
         let last = "The time to settle has run out: liveness is violated.";
         return Ok(Ruling::from_witnesses(vec![witness(summary, last)], 0));
     }
@@ -40,9 +41,10 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     };
     let unanswered = probes.iter().filter_map(|probe| {
         let failure = probe.failure.as_ref()?;
-        let summary = format!(
+        let summary = text!(
             "{} asked for {} and got {failure}",
-            probe.client, probe.asked
+            probe.client,
+            probe.asked
         );
         let last = "Replication has settled: liveness is violated.";
         Some(witness(summary, last))

@@ -2,6 +2,7 @@
 //! count, as in `["milk", "eggs", … 7 more]`.
 
 use seedbed_ordered::SortedMap;
+use seedbed_text::{Text, text};
 
 use super::story;
 use crate::history::Value;
@@ -12,15 +13,15 @@ const CHARS_MAX: usize = 60;
 const SHOWN_MIN: usize = 2;
 
 /// Formats as much of a list as fits, starting at index `from`.
-pub(super) fn abbreviate(list: &[Value], from: usize) -> String {
+pub(super) fn abbreviate(list: &[Value], from: usize) -> Text {
     let mut parts = Vec::new();
     if from > 0 {
-        parts.push(format!("… {from} more"));
+        parts.push(text!("… {from} more"));
     }
     let (shown, omitted) = list[from..].split_at(fitting(&list[from..]));
     parts.extend(shown.iter().map(story::abbreviate));
-    parts.extend((!omitted.is_empty()).then(|| format!("… {} more", omitted.len())));
-    format!("[{}]", parts.join(", "))
+    parts.extend((!omitted.is_empty()).then(|| text!("… {} more", omitted.len())));
+    text!("[{}]", Text::join(&parts, ", "))
 }
 
 /// Returns the number of elements that are shown from the start of a list.

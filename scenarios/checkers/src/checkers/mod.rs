@@ -141,6 +141,7 @@ use std::borrow::Cow;
 use std::fmt::Debug;
 
 use seedbed_sim::Instant;
+use seedbed_text::{Text, text};
 
 use crate::history::{Function, History, OperationId, Place};
 
@@ -180,9 +181,9 @@ pub trait OnlineChecker: Debug + Send + Sync {
 pub enum Unclear {
     /// The checker cannot confirm that the guarantee holds. Violations that it has found remain
     /// valid.
-    WhetherItHolds(String),
+    WhetherItHolds(Text),
     /// The checker cannot give any verdict.
-    Altogether(String),
+    Altogether(Text),
 }
 
 /// An entry in the catalogue of checkers.
@@ -643,20 +644,20 @@ pub fn explain(verdicts: &mut [Verdict], question: &Question<'_>) {
 
 /// If a history contains an operation whose effect is not identified by a key, returns the reason
 /// why key-based checkers cannot check that history.
-fn beyond_keys(history: &History) -> Option<String> {
+fn beyond_keys(history: &History) -> Option<Text> {
     let first = history.first_beyond_keys();
     let operation = history.operation(first.filter(|id| !history.is_query(*id))?);
     let what = match operation.function {
         Function::Create(_) => "a value was stored under a key that the store chose",
         _ => "clients executed statements",
     };
-    Some(format!(
+    Some(text!(
         "{what}, and this checker supports only reads and writes of given keys"
     ))
 }
 
 /// Explains why a checker of whole values cannot check a read that matches no write.
-fn unexplained(history: &History, read: OperationId) -> String {
+fn unexplained(history: &History, read: OperationId) -> Text {
     let operation = history.operation(read);
     let key = story::object(operation);
     let first_update = history.first_update(history.key_id(read));
@@ -666,19 +667,19 @@ fn unexplained(history: &History, read: OperationId) -> String {
         Some(Function::Enqueue(_) | Function::Dequeue) => "is a queue",
         Some(Function::Append(_)) => "is appended to",
         _ => {
-            return format!(
+            return text!(
                 "a read of {key} returned {}, which matches no single write",
                 story::quote_or_nothing(operation.returned())
             );
         }
     };
-    format!("{key} {kind}, and this checker supports only values that are written whole")
+    text!("{key} {kind}, and this checker supports only values that are written whole")
 }
 
 /// Explains why a history with a repeated write cannot be checked.
-fn repeated(history: &History, write: OperationId) -> String {
+fn repeated(history: &History, write: OperationId) -> Text {
     let operation = history.operation(write);
-    format!(
+    text!(
         "{} is written to {} twice, so a read does not identify its write",
         story::quote_or_nothing(operation.written()),
         story::object(operation)

@@ -20,6 +20,7 @@
 //! concurrent writes remain, so each event costs one lookup and a scan of a short list.
 
 use seedbed_ordered::SortedMap;
+use seedbed_text::{Text, text};
 
 use crate::history::{Function, History, HistoryEvent, OperationId, Place, Source};
 
@@ -228,8 +229,8 @@ fn vanished(
     read: OperationId,
 ) -> Witness {
     let value = left_behind(history.operation(floor));
-    let reason = format!("The session had already read {value}, and no delete can have removed it");
-    let summary = format!("nothing after seeing {value}");
+    let reason = text!("The session had already read {value}, and no delete can have removed it");
+    let summary = text!("nothing after seeing {value}");
     witness(history, vec![floor, shown_by, read], &summary, &reason)
 }
 
@@ -238,10 +239,10 @@ fn vanished(
 fn went_back(history: &History, floor: Sighting, now: Sighting) -> Witness {
     let newer = left_behind(history.operation(floor.write));
     let older = left_behind(history.operation(now.write));
-    let reason = format!(
+    let reason = text!(
         "The session read {newer} and then {older}, which had taken effect before {newer} was written"
     );
-    let summary = format!("{older} after seeing the newer {newer}");
+    let summary = text!("{older} after seeing the newer {newer}");
     let operations = vec![now.write, floor.write, floor.read, now.read];
     witness(history, operations, &summary, &reason)
 }
@@ -253,17 +254,17 @@ fn came_back(history: &History, first: Sighting, left_by: OperationId, now: Sigh
         Some(other) => {
             let other = quote(other);
             (
-                format!(
+                text!(
                     "The session read {value}, then {other}, and then {value} again, which was written only once"
                 ),
-                format!("{value} again after seeing {other}"),
+                text!("{value} again after seeing {other}"),
             )
         }
         None => (
-            format!(
+            text!(
                 "The session read {value}, then nothing, and then {value} again, which was written only once"
             ),
-            format!("{value} again after finding it gone"),
+            text!("{value} again after finding it gone"),
         ),
     };
     let operations = vec![now.write, first.read, left_by, now.read];
@@ -273,15 +274,15 @@ fn came_back(history: &History, first: Sighting, left_by: OperationId, now: Sigh
 fn witness(
     history: &History,
     mut operations: Vec<OperationId>,
-    got: &str,
-    reason: &str,
+    got: &Text,
+    reason: &Text,
 ) -> Witness {
     operations.sort_unstable();
     let culprit = *operations.last().expect("a witness has operations");
     let reader = history.operation(culprit);
-    let summary = format!("{} read {} and got {got}", user(reader), object(reader));
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    story.push(format!(
+    let summary = text!("{} read {} and got {got}", user(reader), object(reader));
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
+    story.push(text!(
         "{reason}. A session's reads must not go back in time: monotonic-reads-in-real-time is violated."
     ));
     let at = reader.completed.as_ref().expect("the read has ended").at;

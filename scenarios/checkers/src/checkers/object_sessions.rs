@@ -15,6 +15,7 @@
 use std::sync::Arc;
 
 use seedbed_ordered::{SortedMap, SortedSet};
+use seedbed_text::text;
 
 use super::conflicts::objects::{Kind, elements, kinds, shown};
 use super::story::{object, quote, quote_option, tell, their_own, user};
@@ -285,15 +286,15 @@ impl SessionJudgements {
         }
         let before = match earlier.returned() {
             _ if earlier.is_update() => their_own(earlier),
-            Some(value) => format!("their earlier read of {}", quote(value)),
-            None => "their earlier read of nothing".to_owned(),
+            Some(value) => text!("their earlier read of {}", quote(value)),
+            None => "their earlier read of nothing".into(),
         };
         let (reader, key, got) = (user(read), object(read), quote_option(read.returned()));
-        let summary = format!("{reader} read {key} and got {got}, despite {before}");
+        let summary = text!("{reader} read {key} and got {got}, despite {before}");
         let mut operations = Vec::from_iter(contradiction.missed.filter(|id| *id < earlier.id));
         operations.extend([earlier.id, read.id]);
         let mut story = Vec::from_iter(operations.iter().map(|id| tell(history, *id)));
-        story.push(format!(
+        story.push(text!(
             "No update explains the difference, so the last read was stale: {} is violated.",
             CHECKS[index]
         ));

@@ -4,8 +4,9 @@
 //! a node reports it when it learns that another node also owns one of its ranges. A run does not
 //! settle while two nodes claim a range, so it does not end before that report.
 
+use seedbed_text::{Text, text};
+
 use super::dataflow::DamageLog;
-use super::story::clock;
 use super::{
     CatalogEntry, IncidentKind, JudgeKind, Judgement, Question, Ruling, Terms, Verdict, Witness,
 };
@@ -26,17 +27,17 @@ pub(super) static ENTRY: CatalogEntry = CatalogEntry {
 /// Returns the verdict. `reports` is `None` if the host does not collect them.
 pub fn verdict(question: &Question<'_>, reports: Option<&DamageLog>) -> Verdict {
     let judgement = match reports.map(|it| it.first(NAME)) {
-        None => Judgement::NotJudged("this host does not collect the reports of nodes".to_owned()),
+        None => Judgement::NotJudged("this host does not collect the reports of nodes".into()),
         Some(None) => (question.contents()).map_or_else(Judgement::NotJudged, |_| Judgement::Holds),
         Some(Some((report, count))) => {
             let (at, node, range) = (report.at.unwrap_or(question.at), &report.node, &report.key);
-            let summary = format!("{node} and another node both owned {range}");
+            let summary = text!("{node} and another node both owned {range}");
             let story = vec![
-                format!(
+                text!(
                     "{}  {node} learns of the other owner and drops its rows",
-                    clock(at)
+                    Text::date(at)
                 ),
-                "Two owners of a key accept writes that the other never sees.".to_owned(),
+                "Two owners of a key accept writes that the other never sees.".into(),
             ];
             let first = Witness::new(question.history, Vec::new(), at, summary, story).into();
             Judgement::Violated { first, count }

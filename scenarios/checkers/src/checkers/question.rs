@@ -6,6 +6,7 @@
 //! shape, gives an [`Unsupported`] error rather than a verdict.
 
 use seedbed_sim::Instant;
+use seedbed_text::Text;
 
 use crate::history::{History, KeyId, Place, Value};
 
@@ -26,11 +27,13 @@ pub struct Question<'a> {
 
 impl<'a> Question<'a> {
     /// Returns the final contents, or the reason why they cannot be checked.
-    pub(super) fn contents(&self) -> Result<&'a FinalState, String> {
+    pub(super) fn contents(&self) -> Result<&'a FinalState, Text> {
         let Some(state) = self.finals else {
-            return Err("the final contents of the replicas are unknown".to_owned());
+            return Err("the final contents of the replicas are unknown".into());
         };
-        state.why_not_judged().map_or(Ok(state), Err)
+        state
+            .why_not_judged()
+            .map_or(Ok(state), |reason| Err(reason.into()))
     }
 }
 
@@ -200,7 +203,7 @@ pub enum Finding {
     },
     /// The budget ran out, or the history lacks the necessary information. The string gives the
     /// reason as a clause.
-    Undecided(String),
+    Undecided(Text),
 }
 
 /// The error for invalid input, such as a function that the model lacks or a value of the wrong
@@ -222,7 +225,7 @@ pub type Check = fn(&Question<'_>) -> Result<Ruling, Unsupported>;
 
 impl Ruling {
     /// Creates an undecided ruling. `reason` is a clause that explains why.
-    pub(super) fn undecided(reason: impl Into<String>) -> Self {
+    pub(super) fn undecided(reason: impl Into<Text>) -> Self {
         Self {
             finding: Finding::Undecided(reason.into()),
             states: 0,

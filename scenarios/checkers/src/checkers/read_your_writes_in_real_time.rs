@@ -18,6 +18,7 @@
 use std::sync::Arc;
 
 use seedbed_ordered::SortedMap;
+use seedbed_text::{Text, text};
 
 use crate::history::{
     Function, History, HistoryEvent, Operation, OperationId, Place, SessionId, Source,
@@ -203,7 +204,7 @@ fn missed(
         .expect("a floor is acknowledged")
         .at;
     let read_at = reader.completed.as_ref().expect("the read has ended").at;
-    let summary = format!(
+    let summary = text!(
         "{} read {} and got {got}, despite {}",
         user(reader),
         object(reader),
@@ -212,8 +213,8 @@ fn missed(
 
     let mut operations: Vec<OperationId> = older.into_iter().chain([floor, read]).collect();
     operations.sort_unstable();
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    story.push(format!(
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
+    story.push(text!(
         "The read began {} after {} was acknowledged to the same {}, so it had to see that or something newer: {} is violated.",
         between(acknowledged_at, reader.invoked_at),
         quote_update(update),

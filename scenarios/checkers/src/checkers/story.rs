@@ -2,9 +2,8 @@
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, Span};
-use seedbed_text::visible;
-pub(super) use seedbed_text::words::capital;
 pub use seedbed_text::words::counted;
+use seedbed_text::{Text, text};
 
 use super::{fingerprint, long_lists};
 use crate::history::{
@@ -31,12 +30,12 @@ pub enum Clock<'a> {
 impl Clock<'_> {
     /// Describes when an event happened, such as `12.300 ms` or `line 12`, given its time `at` and
     /// its position `place` in the history.
-    pub fn name(self, at: Instant, place: Place) -> String {
+    pub fn name(self, at: Instant, place: Place) -> Text {
         match self {
-            Self::Times => at.to_string(),
+            Self::Times => text!("{at}"),
             Self::Lines(lines) => match lines.get(place.0 as usize) {
-                Some(line) => format!("line {line}"),
-                None => format!("event {}", place.0),
+                Some(line) => text!("line {line}"),
+                None => text!("event {}", place.0),
             },
         }
     }
@@ -87,16 +86,16 @@ impl<'a> StoryFormat<'a> {
     }
 
     /// Describes when an event happened. See [`Clock::name`].
-    pub(super) fn name(&self, at: Instant, place: Place) -> String {
+    pub(super) fn name(&self, at: Instant, place: Place) -> Text {
         self.clock.name(at, place)
     }
 
     /// Formats a value as JSON, truncating it if it is long. If the start of the value is the same
     /// as that of another value in the story, the part around the difference is shown instead.
-    pub(super) fn quote(&self, value: &Value) -> String {
+    pub(super) fn quote(&self, value: &Value) -> Text {
         if let Some((list, &from)) = value.as_list().zip(self.list_differs_from.get(value)) {
             let part = long_lists::abbreviate(list, from.saturating_sub(1));
-            return fingerprint::append(&part, &value.to_string());
+            return fingerprint::append(part, &value.to_string());
         }
         if self.differs_from.is_empty() || value.as_text().is_none() {
             return quote(value);
@@ -113,12 +112,12 @@ impl<'a> StoryFormat<'a> {
         if rest.next().is_some() {
             part.push('…');
         }
-        visible::quoted(&part)
+        Text::value(&part)
     }
 
     /// Returns a value in quotes, or `nothing`.
-    pub(super) fn quote_or_nothing(&self, value: Option<&Value>) -> String {
-        value.map_or_else(|| "nothing".to_owned(), |value| self.quote(value))
+    pub(super) fn quote_or_nothing(&self, value: Option<&Value>) -> Text {
+        value.map_or_else(|| "nothing".into(), |value| self.quote(value))
     }
 }
 
@@ -143,13 +142,13 @@ pub(super) fn values(operation: &Operation) -> impl Iterator<Item = &Value> {
 
 /// Describes an operation, as in `12.300 ms user 1234 writes 55555 = "Sounds good!"; l1
 /// acknowledges at 13.100 ms`.
-pub(super) fn tell(history: &History, id: OperationId) -> String {
+pub(super) fn tell(history: &History, id: OperationId) -> Text {
     describe_with_clock(history, id, Clock::Times)
 }
 
 /// Describes an operation using the given clock, as in
 /// `line 12  process 3 reads x and gets 2 at line 13`.
-pub(super) fn describe_with_clock(history: &History, id: OperationId, clock: Clock<'_>) -> String {
+pub(super) fn describe_with_clock(history: &History, id: OperationId, clock: Clock<'_>) -> Text {
     describe_in_story(history, id, &StoryFormat::new(clock, []))
 }
 
@@ -158,27 +157,28 @@ pub(super) fn describe_in_story(
     history: &History,
     id: OperationId,
     format: &StoryFormat<'_>,
-) -> String {
+) -> Text {
     if history.omits_stories() {
-        return String::new();
+        return Text::new();
     }
     let operation = history.operation(id);
-    let began = format.name(operation.invoked_at, history.invoked(id));
+    let began = match format.clock {
+        Clock::Times => Text::date(operation.invoked_at),
+        lines => text!(
+            "{:>14}",
+            lines.name(operation.invoked_at, history.invoked(id))
+        ),
+    };
     let ended = operation.completed.as_ref().map(|completed| {
         let place = history.completed(id).expect("it has ended");
         format.name(completed.at, place)
     });
-    format!(
-        "{began:>14}  {} {}{}",
+    text!(
+        "{began}  {} {}{}",
         user(operation),
         asks(operation, format),
         ends(history, operation, &ended.unwrap_or_default(), format)
     )
-}
-
-/// Formats an instant right-aligned, so that times line up, as in `     12.300 ms`.
-pub(super) fn clock(at: Instant) -> String {
-    format!("{at:>14}")
 }
 
 /// Returns the name of the user who invoked an operation. This is a name such as `ann`, `user 1234`
@@ -210,9 +210,9 @@ pub(super) fn noun(operation: &Operation) -> &'static str {
 
 /// Returns the line that follows a story's operations if some are omitted, such as
 /// `(48 earlier additions are not shown.)`.
-pub(super) fn omitted(count: usize, noun: &str) -> Option<String> {
+pub(super) fn omitted(count: usize, noun: &str) -> Option<Text> {
     let verb = if count == 1 { "is" } else { "are" };
-    (count > 0).then(|| format!("({} {verb} not shown.)", counted(count, noun)))
+    (count > 0).then(|| text!("({} {verb} not shown.)", counted(count, noun)))
 }
 
 /// Returns a name or value, truncated if it is long.
@@ -237,16 +237,16 @@ pub fn object(operation: &Operation) -> String {
 }
 
 /// Formats a value as JSON without its padding, truncating it if it is long.
-pub(super) fn abbreviate(value: &Value) -> String {
+pub(super) fn abbreviate(value: &Value) -> Text {
     match value {
-        Value::Text(text) => visible::quoted(&shorten(&without_padding(text))),
+        Value::Text(text) => Text::value(&shorten(&without_padding(text))),
         Value::List(list) => long_lists::abbreviate(list, 0),
-        other => other.to_string(),
+        other => text!("{other}"),
     }
 }
 
 /// Formats an abbreviated value for a witness, adding a [`fingerprint`] if anything is omitted.
-pub(super) fn quote(value: &Value) -> String {
+pub(super) fn quote(value: &Value) -> Text {
     let (text, abbreviation) = (value.to_string(), abbreviate(value));
     let is_complete = match value {
         Value::Text(_) => !is_long(&text) && without_padding(&text) == text,
@@ -255,80 +255,80 @@ pub(super) fn quote(value: &Value) -> String {
     if is_complete {
         abbreviation
     } else {
-        fingerprint::append(&abbreviation, &text)
+        fingerprint::append(abbreviation, &text)
     }
 }
 
 /// Formats a value for a witness, or returns `nothing`.
-pub(super) fn quote_option(value: Option<&Value>) -> String {
-    value.map_or_else(|| "nothing".to_owned(), quote)
+pub(super) fn quote_option(value: Option<&Value>) -> Text {
+    value.map_or_else(|| "nothing".into(), quote)
 }
 
 /// Returns a value in quotes, without padding and truncated if it is long, or `nothing` if there is
 /// no value.
-pub fn quote_or_nothing(value: Option<&Value>) -> String {
-    value.map_or_else(|| "nothing".to_owned(), abbreviate)
+pub fn quote_or_nothing(value: Option<&Value>) -> Text {
+    value.map_or_else(|| "nothing".into(), abbreviate)
 }
 
 /// Returns the value that an update wrote, in quotes, or `nothing` for a delete.
-pub(super) fn left_behind(operation: &Operation) -> String {
+pub(super) fn left_behind(operation: &Operation) -> Text {
     quote_option(operation.written())
 }
 
 /// Describes an update as a noun phrase, such as `the write of "a"` or `the delete`.
-pub fn the_update(operation: &Operation) -> String {
-    format!("the {}", update_noun(operation))
+pub fn the_update(operation: &Operation) -> Text {
+    text!("the {}", update_noun(operation))
 }
 
 /// Describes an update as a noun phrase without an article, such as `write of "a"` or `delete`.
-pub fn update_noun(operation: &Operation) -> String {
+pub fn update_noun(operation: &Operation) -> Text {
     describe_update(operation, &abbreviate)
 }
 
 /// Describes an update as a noun phrase for a witness.
-pub(super) fn quote_update(operation: &Operation) -> String {
+pub(super) fn quote_update(operation: &Operation) -> Text {
     quote_update_in(operation, &StoryFormat::new(Clock::Times, []))
 }
 
 /// Describes an update as the reader's own, as in `their own write of "a"`.
-pub(super) fn their_own(update: &Operation) -> String {
+pub(super) fn their_own(update: &Operation) -> Text {
     let format = StoryFormat::new(Clock::Times, []);
-    format!(
+    text!(
         "their own {}",
         describe_update(update, &|value| format.quote(value))
     )
 }
 
 /// Like [`quote_update`], but uses the format of a story.
-pub(super) fn quote_update_in(operation: &Operation, format: &StoryFormat<'_>) -> String {
-    format!(
+pub(super) fn quote_update_in(operation: &Operation, format: &StoryFormat<'_>) -> Text {
+    text!(
         "the {}",
         describe_update(operation, &|value| format.quote(value))
     )
 }
 
-fn describe_update(operation: &Operation, quote: &dyn Fn(&Value) -> String) -> String {
+fn describe_update(operation: &Operation, quote: &dyn Fn(&Value) -> Text) -> Text {
     match &operation.function {
-        Function::Write(value) => format!("write of {}", quote(value)),
-        Function::CompareAndSet { new, .. } => format!("compare-and-set to {}", quote(new)),
-        Function::Append(value) => format!("append of {}", quote(value)),
-        Function::Add(amount) => format!("addition of {amount}"),
-        Function::Insert(element) => format!("insertion of {}", quote(element)),
-        Function::Remove(element) => format!("removal of {}", quote(element)),
-        Function::Enqueue(element) => format!("enqueueing of {}", quote(element)),
-        Function::Create(value) => format!("creation of {}", quote(value)),
-        Function::Execute(text) => format!("request {}", quote(text)),
+        Function::Write(value) => text!("write of {}", quote(value)),
+        Function::CompareAndSet { new, .. } => text!("compare-and-set to {}", quote(new)),
+        Function::Append(value) => text!("append of {}", quote(value)),
+        Function::Add(amount) => text!("addition of {amount}"),
+        Function::Insert(element) => text!("insertion of {}", quote(element)),
+        Function::Remove(element) => text!("removal of {}", quote(element)),
+        Function::Enqueue(element) => text!("enqueueing of {}", quote(element)),
+        Function::Create(value) => text!("creation of {}", quote(value)),
+        Function::Execute(text) => text!("request {}", quote(text)),
         Function::Delete
         | Function::Read
         | Function::Contains(_)
         | Function::Dequeue
         | Function::Acquire
-        | Function::Release => operation.function.name().to_owned(),
+        | Function::Release => operation.function.name().into(),
     }
 }
 
 /// Formats the time between two instants, rounded to a readable precision, such as `6.9 ms`.
-pub(super) fn between(earlier: Instant, later: Instant) -> String {
+pub(super) fn between(earlier: Instant, later: Instant) -> Text {
     let nanos = later.since(earlier).as_nanos();
     let grain = match nanos {
         0..10_000 => 1,
@@ -336,61 +336,61 @@ pub(super) fn between(earlier: Instant, later: Instant) -> String {
         10_000_000..10_000_000_000 => 100_000,
         _ => 100_000_000,
     };
-    Span::from_nanos(nanos / grain * grain).to_string()
+    text!("{}", Span::from_nanos(nanos / grain * grain))
 }
 
-fn asks(operation: &Operation, format: &StoryFormat<'_>) -> String {
+fn asks(operation: &Operation, format: &StoryFormat<'_>) -> Text {
     let quote = |value: &Value| format.quote(value);
     let key = object(operation);
     match &operation.function {
-        Function::Read => format!("reads {key}"),
-        Function::Write(value) if operation.key.is_empty() => format!("writes {}", quote(value)),
-        Function::Write(value) => format!("writes {key} = {}", quote(value)),
-        Function::Delete => format!("deletes {key}"),
-        Function::CompareAndSet { expected, new } => format!(
+        Function::Read => text!("reads {key}"),
+        Function::Write(value) if operation.key.is_empty() => text!("writes {}", quote(value)),
+        Function::Write(value) => text!("writes {key} = {}", quote(value)),
+        Function::Delete => text!("deletes {key}"),
+        Function::CompareAndSet { expected, new } => text!(
             "sets {key} from {} to {}",
             format.quote_or_nothing(expected.as_ref()),
             quote(new)
         ),
-        Function::Append(value) => format!("appends {} to {key}", quote(value)),
-        Function::Add(amount) => format!("adds {amount} to {key}"),
-        Function::Insert(element) => format!("inserts {} into {key}", quote(element)),
-        Function::Remove(element) => format!("removes {} from {key}", quote(element)),
-        Function::Contains(element) => format!("asks whether {key} contains {}", quote(element)),
-        Function::Enqueue(element) => format!("enqueues {} in {key}", quote(element)),
-        Function::Dequeue => format!("dequeues from {key}"),
-        Function::Acquire => format!("acquires {key}"),
-        Function::Release => format!("releases {key}"),
-        Function::Create(value) => format!("creates {} in {key}", quote(value)),
-        Function::Execute(text) => format!("executes {}", quote(text)),
+        Function::Append(value) => text!("appends {} to {key}", quote(value)),
+        Function::Add(amount) => text!("adds {amount} to {key}"),
+        Function::Insert(element) => text!("inserts {} into {key}", quote(element)),
+        Function::Remove(element) => text!("removes {} from {key}", quote(element)),
+        Function::Contains(element) => text!("asks whether {key} contains {}", quote(element)),
+        Function::Enqueue(element) => text!("enqueues {} in {key}", quote(element)),
+        Function::Dequeue => text!("dequeues from {key}"),
+        Function::Acquire => text!("acquires {key}"),
+        Function::Release => text!("releases {key}"),
+        Function::Create(value) => text!("creates {} in {key}", quote(value)),
+        Function::Execute(text) => text!("executes {}", quote(text)),
     }
 }
 
 /// Describes the outcome of an operation that ended at the time `at`.
-fn ends(history: &History, operation: &Operation, at: &str, format: &StoryFormat<'_>) -> String {
+fn ends(history: &History, operation: &Operation, at: &Text, format: &StoryFormat<'_>) -> Text {
     let Some(completed) = &operation.completed else {
-        return "; no answer yet".to_owned();
+        return "; no answer yet".into();
     };
     let replica = answerer(history, operation);
     match (&completed.completion, &operation.function) {
         (Completion::Ok(value), Function::Read | Function::Contains(_) | Function::Dequeue) => {
-            format!(
+            text!(
                 "{} and gets {} at {at}",
-                replica.map_or_else(String::new, |r| format!(" at {r}")),
+                replica.map_or_else(Text::new, |r| text!(" at {r}")),
                 format.quote_or_nothing(value.as_ref()),
             )
         }
-        (Completion::Ok(number), Function::Create(_)) => format!(
+        (Completion::Ok(number), Function::Create(_)) => text!(
             " as number {}; {} acknowledges at {at}",
             quote_or_nothing(number.as_ref()),
             replica.as_deref().unwrap_or("the store"),
         ),
-        (Completion::Ok(_), _) => format!(
+        (Completion::Ok(_), _) => text!(
             "; {} acknowledges at {at}",
             replica.as_deref().unwrap_or("the store"),
         ),
-        (Completion::Fail(reason), _) => format!("; fails at {at}: {reason}"),
-        (Completion::Info(reason), _) => format!("; outcome unknown at {at}: {reason}"),
+        (Completion::Fail(reason), _) => text!("; fails at {at}: {reason}"),
+        (Completion::Info(reason), _) => text!("; outcome unknown at {at}: {reason}"),
     }
 }
 

@@ -2,6 +2,7 @@
 //! siblings, the value of a failed write, or a value that was never written.
 
 use seedbed_ordered::SortedMap;
+use seedbed_text::{Text, text};
 
 use super::story::quote_update;
 use crate::history::{Function, History, Operation, OperationId, Value};
@@ -66,13 +67,13 @@ pub(super) fn failed_source(
 
 /// Returns a sentence fragment that explains why a read of siblings violates a register's
 /// guarantee.
-pub(super) fn siblings_reason(count: usize) -> String {
-    format!("these are {count} siblings, and a register has only one value at a time")
+pub(super) fn siblings_reason(count: usize) -> Text {
+    text!("these are {count} siblings, and a register has only one value at a time")
 }
 
 /// Returns a sentence fragment that explains why the value of a failed update must not be visible.
-pub(super) fn failed_reason(failed: &Operation) -> String {
-    format!("{} failed, so it must have no effect", quote_update(failed))
+pub(super) fn failed_reason(failed: &Operation) -> Text {
+    text!("{} failed, so it must have no effect", quote_update(failed))
 }
 
 fn supplied(update: &Operation) -> Option<&Value> {

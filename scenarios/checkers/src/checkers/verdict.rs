@@ -1,6 +1,7 @@
 //! The verdicts of checkers, and the witnesses that prove violations.
 
 use seedbed_sim::{EventId, Instant};
+use seedbed_text::Text;
 
 use crate::history::{History, OperationId};
 
@@ -32,10 +33,10 @@ pub enum Judgement {
     },
     /// The run lacks the information needed for the check. The string gives the reason as a
     /// sentence fragment.
-    NotJudged(String),
+    NotJudged(Text),
     /// The check was inconclusive, because its budget ran out or the history does not show enough.
     /// The string gives the reason as a sentence fragment.
-    Undecided(String),
+    Undecided(Text),
 }
 
 /// The operations that prove a violation.
@@ -49,10 +50,10 @@ pub struct Witness {
     /// The time at which the violation became observable.
     pub at: Instant,
     /// A one-line summary of what a client saw and what it should have seen.
-    pub summary: String,
+    pub summary: Text,
     /// An account of the violation, with one line per step and a final line that explains why it is
     /// not allowed.
-    pub story: Vec<String>,
+    pub story: Vec<Text>,
 }
 
 impl Verdict {
@@ -88,7 +89,7 @@ impl Verdict {
     ) -> Self {
         let judgement = match ruled {
             Ok(ruling) => ruling.finding.into(),
-            Err(unsupported) => Judgement::NotJudged(unsupported.what),
+            Err(unsupported) => Judgement::NotJudged(unsupported.what.into()),
         };
         Self {
             check,
@@ -105,8 +106,8 @@ impl Witness {
         history: &History,
         operations: Vec<OperationId>,
         at: Instant,
-        summary: String,
-        mut story: Vec<String>,
+        summary: Text,
+        mut story: Vec<Text>,
     ) -> Self {
         let mut events: Vec<EventId> = operations
             .iter()
@@ -118,8 +119,7 @@ impl Witness {
         events.sort_unstable();
         events.dedup();
         story.push(summary);
-        if story.iter().any(|line| Fingerprints::may_be_in(line)) {
-            let fingerprints = Fingerprints::of(history, &operations, &story);
+        if let Some(fingerprints) = Fingerprints::of(history, &operations, &story) {
             for line in &mut story {
                 *line = fingerprints.remove_unneeded(line);
             }

@@ -35,7 +35,7 @@ impl Variant {
                 return Ok(pinned);
             } else if round == ROUNDS_MAX {
                 let original = finished.outcome().open_doubt();
-                return Err(original.unwrap_or_else(|| report.headline()));
+                return Err(original.unwrap_or_else(|| report.headline().into()));
             }
             pinned = pinned.expecting(&rerun)?;
             round += 1;

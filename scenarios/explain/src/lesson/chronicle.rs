@@ -14,7 +14,7 @@ use seedbed_sim::{
 use seedbed_storage::EngineKind;
 use seedbed_view::view::chronicle::{Callout, Chronicle, Lane, Period};
 use seedbed_view::view::marks::{Mark, Sign};
-use seedbed_view::view::{FaultView, IncidentKind, MainPicture, NodeView, View, Window};
+use seedbed_view::view::{FaultView, IncidentKind, MainPicture, NodeRole, NodeView, View, Window};
 
 use super::{Script, Story, backlogs};
 
@@ -117,9 +117,12 @@ fn with_roles(finished: &Session, view: &View, history: &History, nodes: Vec<Lan
     for (first, mut lane) in healthy.iter().zip(nodes) {
         let is_shown = first.is_replica && !readers.is_empty() && finished.names_replicas();
         let count = readers.iter().filter(|name| ***name == first.name).count();
-        let role = &first.role;
+        let role = first.role.name();
         // A chain's roles change with each fault, so only the first ones are named.
-        if is_shown && !view.faults.is_empty() && !["leader", "follower"].contains(&&**role) {
+        if is_shown
+            && !view.faults.is_empty()
+            && !matches!(first.role, NodeRole::Leader | NodeRole::Follower)
+        {
             let mark = Sign::Routine.mark(role);
             lane.periods.insert(
                 0,
@@ -202,7 +205,7 @@ fn node_lanes(finished: &Session, view: &View, history: &History) -> Vec<Lane> {
         }
     }
     for (node, down) in view.nodes.iter().zip(downs) {
-        if let Some((from, mark)) = down.filter(|_| node.role != "client") {
+        if let Some((from, mark)) = down.filter(|_| node.role != NodeRole::Client) {
             add(node.id, from, None, mark);
         }
     }

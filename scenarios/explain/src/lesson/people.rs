@@ -2,6 +2,7 @@
 
 use seedbed_checkers::history::{History, OperationId};
 use seedbed_session::Session;
+use seedbed_text::Text;
 use seedbed_view::view::Window;
 
 /// The number of operations that are searched for keys that look like request numbers.
@@ -34,7 +35,18 @@ impl People {
     }
 
     /// Replaces `r2` with `bob's request`, and `r2's` with `bob's`.
-    pub fn name(&self, sentence: &str) -> String {
+    pub fn name(&self, sentence: &Text) -> Text {
+        let mut named = Text::new();
+        for (part, exact) in sentence.pieces() {
+            match part {
+                Some(_) => named.push(part, exact),
+                None => named += self.name_in_words(exact),
+            }
+        }
+        named
+    }
+
+    fn name_in_words(&self, sentence: &str) -> String {
         let is_in_word = |it: char| it.is_alphanumeric() || "-_'/".contains(it);
         let words = sentence.split_inclusive(|it| !is_in_word(it));
         String::from_iter(words.map(|piece| {

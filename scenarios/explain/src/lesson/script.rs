@@ -10,6 +10,7 @@ use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_session::comparison::result;
 use seedbed_session::{Session, focus_on};
 use seedbed_sim::{EventId, Instant, NodeId};
+use seedbed_text::Text;
 use seedbed_view::view::{AnomalyView, IncidentKind, MainPicture, SectionKind, StopView, Window};
 
 use super::readings::Reader;
@@ -293,7 +294,7 @@ impl<'a> Run<'a> {
             }
             _ => moment.note.is_some().then(|| self.describe(&stop)),
         };
-        stop.caption = self.fill(&moment.says, stop.at, &mut Vec::new())?;
+        stop.caption = self.fill(&moment.says, stop.at, &mut Vec::new())?.into();
         let is_about_clients = moment.note.is_none() && moment.message.is_none();
         let operations =
             self.reader.history.operations().rev().filter(|it| {
@@ -356,7 +357,7 @@ impl<'a> Run<'a> {
         let text = if stop.caption.is_empty() {
             line().unwrap_or_default()
         } else {
-            stop.caption.clone()
+            stop.caption.to_string()
         };
         without_padding(&text).into_owned()
     }
@@ -366,7 +367,7 @@ impl<'a> Run<'a> {
         let traced = |is_it: &dyn Fn(&TraceEvent) -> bool| {
             let events = self.session.events().filter(is_it);
             Vec::from_iter(
-                events.map(|it| (StopView::new(it.at, it.event, String::new()), Some(it.node))),
+                events.map(|it| (StopView::new(it.at, it.event, Text::new()), Some(it.node))),
             )
         };
         let ended = |operation: Option<&Operation>| {
@@ -379,7 +380,7 @@ impl<'a> Run<'a> {
                     it.user,
                     result(it)
                 );
-                Some((StopView::new(end.at, end.by, caption), None))
+                Some((StopView::new(end.at, end.by, caption.into()), None))
             }))
         };
         let fault = |number: usize, is_end: bool| {
@@ -500,7 +501,7 @@ impl<'a> Run<'a> {
             while let Some(event) = events.next_if(|it| it.at <= at) {
                 last = event.event;
             }
-            let mut stop = StopView::new(at, last, caption);
+            let mut stop = StopView::new(at, last, caption.into());
             stop.is_after_event = true;
             (stop, node)
         }))

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use seedbed_model::file::Scenario;
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_session::Session;
+use seedbed_text::{Text, text};
 use seedbed_view::view::{ExplanationView, IncidentKind, IncidentView, StatementView, StopView};
 
 use crate::search::why;
@@ -62,7 +63,7 @@ impl Story {
         for it in incidents.iter().chain(untold) {
             if is_new(&it.title) {
                 let mut stop =
-                    StopView::new(it.at, it.event, format!("{}: {}", it.title, it.summary));
+                    StopView::new(it.at, it.event, text!("{}: {}", it.title, it.summary));
                 stop.is_incident = true;
                 more.push(stop);
             }
@@ -75,7 +76,7 @@ impl Story {
         let in_report = SortedSet::from_iter(in_report.map(|it| it.title));
         for it in highlights {
             if !in_report.contains(it.title) && is_new(it.title) {
-                let caption = format!("{}: {}", it.title, it.summary);
+                let caption = text!("{}: {}", it.title, it.summary);
                 more.push(StopView::new(it.at, it.event, caption));
             }
         }
@@ -102,9 +103,12 @@ impl Story {
                 .unwrap_or_else(|| why::trace(scenario, finished, first)),
         };
         let mut stops = self.stops.iter_mut();
-        if let Some(stop) = stops.find(|it| it.is_incident && it.caption.ends_with(&first.summary))
+        if let Some(stop) = stops.find(|it| it.is_incident && it.caption.ends_with(&*first.summary))
         {
-            stop.cause = Vec::from_iter(explanation.cause.into_iter().map(|it| it.text)).join(" ");
+            stop.cause = Text::join(
+                explanation.cause.iter().map(|statement| &statement.text),
+                " ",
+            );
         }
     }
 }
@@ -132,12 +136,12 @@ pub fn explain_symptom(
             stops.retain(|it| it.event <= incident.event);
             let latest = &stops[stops.len().saturating_sub(EXPLAINING_MAX)..];
             let statement = |it: &StopView| StatementView {
-                text: format!("{} {}", it.at, it.caption),
+                text: text!("{} {}", it.at, it.caption),
                 event: Some(it.event),
             };
             let cause = StatementView {
                 text: "No guarantee of this design forbids this, so no cause was searched for."
-                    .to_owned(),
+                    .into(),
                 event: None,
             };
             Some(ExplanationView {

@@ -5,6 +5,7 @@ use seedbed_checkers::history::{Function, OperationId};
 use seedbed_model::file::{Claim, Figure, Scenario, Test};
 use seedbed_session::Session;
 use seedbed_sim::EventId;
+use seedbed_text::Text;
 use seedbed_view::view::{PairView, StopView, Trend};
 
 use super::effects::{measure_row, pair};
@@ -47,7 +48,7 @@ impl SubjectReadings {
         }
         let last: Option<(_, EventId)> = ends.iter().copied().max();
         subject.stop = (last.filter(|_| ends.len() == claims.len()))
-            .map(|(at, event)| StopView::new(at, event, String::new()));
+            .map(|(at, event)| StopView::new(at, event, Text::new()));
         subject
     }
 

@@ -283,7 +283,7 @@ impl<'a> EveryFault<'a> {
                 format!(
                     "one run has no verdict on {}: {}",
                     it.check,
-                    it.reason().unwrap_or_default()
+                    it.reason().cloned().unwrap_or_default()
                 )
             }),
             faults: faults.collect(),

@@ -129,7 +129,7 @@ impl Hunt {
         let (mut report, history) = (hunted.session.outcome(), hunted.session.history());
         report.set_check_aside(
             RECOVERY,
-            "a hunt leaves too little time after its faults; use a nemesis",
+            &"a hunt leaves too little time after its faults; use a nemesis".into(),
         );
         if let Some(stall) = report.verdict(PROGRESS).and_then(VerdictReport::violation) {
             report.set_check_aside(PROGRESS, &stall.summary.clone());
@@ -143,7 +143,7 @@ impl Hunt {
         // Faults can keep one run from testing anything. The tally sees whether all runs were like that.
         let doubt = (report.verdicts.iter()).find(|it| it.is_undecided() && is_undecided(it));
         line.concern = doubt.filter(|_| finding.is_none()).map(|doubt| {
-            let reason = doubt.reason().unwrap_or_default();
+            let reason = doubt.reason().cloned().unwrap_or_default();
             (Conclusion::Undecided, format!("{reason} ({})", doubt.check))
         });
         line.accepted = false;

@@ -58,5 +58,8 @@ impl EffectTally {
         first_seeds.retain(|_, first| first.is_none_or(|seed| seed >= seeds.to));
         let idle = Vec::from_iter(first_seeds.into_keys());
         describe(scenario, &idle, &format!(" at {}", seeds.in_words()))
+            .into_iter()
+            .map(String::from)
+            .collect()
     }
 }

@@ -199,7 +199,7 @@ impl Line {
         let concern = match report.status() {
             Status::Undecided => report.open_doubt().map(|why| (Conclusion::Undecided, why)),
             _ => (outcome.filter(|outcome| *outcome != Conclusion::Ok))
-                .map(|outcome| (outcome, report.headline())),
+                .map(|outcome| (outcome, report.headline().into())),
         };
         Self {
             accepted: concern.is_some() && report.expectations_hold(),
@@ -207,7 +207,7 @@ impl Line {
             read_availability: availability(Access::Reads),
             write_availability: availability(Access::Writes),
             not_checked: verdicts
-                .filter_map(|it| (it.reason()).map(|why| (it.check.to_string(), why.to_owned())))
+                .filter_map(|it| (it.reason()).map(|why| (it.check.to_string(), why.to_string())))
                 .collect(),
             ..Self::new(report)
         }

@@ -13,6 +13,7 @@ use seedbed_checkers::history::{History, Operation};
 use seedbed_checkers::measures::Loss;
 use seedbed_services::Encoded;
 use seedbed_sim::{EventId, Instant, RequestId, Span};
+use seedbed_text::{Piece, Text, text};
 
 use super::Protocol;
 use crate::cluster::{Abort, Journal};
@@ -164,7 +165,7 @@ pub struct Violation<'a> {
     pub event: &'a dyn Fn(EventId) -> Option<TraceEvent>,
     /// Formats a time as explanations do.
     #[doc(hidden)]
-    pub time: fn(Instant) -> String,
+    pub time: fn(Instant) -> Text,
 }
 
 /// One sentence of an explanation.
@@ -172,7 +173,7 @@ pub struct Violation<'a> {
 pub struct Sentence {
     /// The event that it describes.
     pub event: Option<TraceEvent>,
-    pub text: String,
+    pub text: Text,
     pub role: SentenceRole,
 }
 
@@ -186,22 +187,22 @@ pub enum SentenceRole {
     /// It shows something that needs a legend, or a fault that reruns have yet to confirm.
     Detail,
     /// It dates an event, which this clause describes without a time or a full stop.
-    Step(String),
+    Step(Text),
     /// The same, for the event that set off the harm. Otherwise the last step counts as that.
-    Trigger(String),
+    Trigger(Text),
 }
 
 impl Sentence {
-    pub fn reason(event: Option<TraceEvent>, text: String) -> Self {
+    pub fn reason(event: Option<TraceEvent>, text: Text) -> Self {
         let role = SentenceRole::Reason;
         Self { event, text, role }
     }
 
-    pub(super) fn step(event: Option<TraceEvent>, time: &str, clause: &str) -> Self {
+    pub(super) fn step(event: Option<TraceEvent>, time: &Text, clause: impl Piece) -> Self {
         Self {
             event,
-            text: format!("At {time}, {clause}."),
-            role: SentenceRole::Step(clause.to_owned()),
+            text: text!("At {time}, {clause}."),
+            role: SentenceRole::Step(text!("{clause}")),
         }
     }
 }

@@ -11,6 +11,7 @@ use seedbed_sim::Instant;
 use seedbed_single_leader as single_leader;
 use seedbed_tables as tables;
 use seedbed_tables::statement::{Asks, ColumnRole, Expression, Statement, parse};
+use seedbed_text::{Text, text};
 use seedbed_view::view::IncidentKind;
 
 use super::checks::Sentence;
@@ -31,7 +32,7 @@ pub struct Circumstances<'a> {
     /// The notes that are [evidence](crate::cluster::Hosted::is_evidence), in order.
     pub notes: Vec<(TraceEvent, &'a dyn Any)>,
     /// Formats a time as explanations do.
-    pub time: fn(Instant) -> String,
+    pub time: fn(Instant) -> Text,
 }
 
 /// The sentences of a mechanism.
@@ -62,7 +63,7 @@ fn fall_back(facts: &Circumstances<'_>) -> Option<Sentence> {
         done.replica.as_deref() == Some(facts.name(*event))
             && matches!(note, Note::FellBack { .. } | Note::WaitsAgain { .. })
     })?;
-    let text = format!(
+    let text = text!(
         "{} had stopped waiting for its followers at {}, and had fallen back to acknowledging writes alone.",
         facts.name(event),
         (facts.time)(event.at)
@@ -78,7 +79,7 @@ fn change_of_follower(facts: &Circumstances<'_>) -> Option<Sentence> {
         .find_map(|(event, note)| match note {
             single_leader::Note::MovedOn { from } if event.node == facts.moment.node => {
                 let (client, from) = (facts.name(event), facts.scenario.name(*from));
-                let text = format!(
+                let text = text!(
                     "{client} had asked {from} first, but got no answer and moved to another replica."
                 );
                 Some(Sentence::reason(Some(event), text))
@@ -98,7 +99,7 @@ pub(super) fn of_two_phase_set(facts: &Circumstances<'_>) -> Option<Sentences> {
         .history
         .operations()
         .find(|it| it.key == update.key && it.function == removal && !it.is_fail())?;
-    let text = format!(
+    let text = text!(
         "The element was removed at {}, and a two-phase set never takes a removed element back.",
         (facts.time)(removal.invoked_at)
     );
@@ -111,9 +112,9 @@ pub(super) fn of_leaderless(
 ) -> Sentences {
     let text = match (facts.kind, settings.conflicts, settings.context_max) {
         (IncidentKind::Divergence, leaderless::Conflicts::LastReceived, _) => {
-            "Each replica keeps the write that it received last. Replicas cannot tell which of two values is newer, so no repair corrects this.".to_owned()
+            "Each replica keeps the write that it received last. Replicas cannot tell which of two values is newer, so no repair corrects this.".into()
         }
-        (IncidentKind::TooManySiblings | IncidentKind::UnexpectedResult, _, Some(max)) => format!(
+        (IncidentKind::TooManySiblings | IncidentKind::UnexpectedResult, _, Some(max)) => text!(
             "Contexts are pruned to a length of {max} (`context_max`), so a replica cannot always tell which values a writer had read."
         ),
         (IncidentKind::StaleRead, ..) => {
@@ -128,7 +129,7 @@ pub(super) fn of_leaderless(
 }
 
 /// Explains that a delete's context was older than a write of its key.
-fn outdated_delete(facts: &Circumstances<'_>) -> Option<String> {
+fn outdated_delete(facts: &Circumstances<'_>) -> Option<Text> {
     let delete = facts.update.filter(|it| it.function == Function::Delete)?;
     let earlier = || {
         let all = facts.history.operations();
@@ -136,7 +137,7 @@ fn outdated_delete(facts: &Circumstances<'_>) -> Option<String> {
     };
     let previous = earlier().rfind(|it| it.session == delete.session && it.is_ok())?;
     earlier().find(|it| it.id > previous.id && it.written().is_some() && it.is_ok())?;
-    Some(format!(
+    Some(text!(
         "With siblings, a delete removes only the values that its client has seen. This client \
          had last used the key at {}, before another client wrote it.",
         (facts.time)(previous.invoked_at)
@@ -144,7 +145,7 @@ fn outdated_delete(facts: &Circumstances<'_>) -> Option<String> {
 }
 
 /// Explains that quorums need not overlap, if all requests use the same numbers of replicas.
-fn small_quorums(settings: &leaderless::Settings, scenario: &Scenario) -> Option<String> {
+fn small_quorums(settings: &leaderless::Settings, scenario: &Scenario) -> Option<Text> {
     let n = settings.copies;
     let size = |level| match level {
         Level::One | Level::LocalOne => Some(1),
@@ -160,7 +161,7 @@ fn small_quorums(settings: &leaderless::Settings, scenario: &Scenario) -> Option
         && scenario.steps.iter().all(|it| it.level.is_none())
         && scenario.loads.iter().all(|it| it.level.is_none());
     (is_uniform && w + r <= n).then(|| {
-        format!("A read can miss a write, because w + r = {w} + {r} does not exceed n = {n}.")
+        text!("A read can miss a write, because w + r = {w} + {r} does not exceed n = {n}.")
     })
 }
 
@@ -193,14 +194,14 @@ pub(super) fn of_partitions(
     vec![
         Sentence::reason(
             Some(take_over),
-            format!(
+            text!(
                 "{target} took over {range} from {source} at {}.",
                 (facts.time)(take_over.at)
             ),
         ),
         Sentence::reason(
             Some(resumption),
-            format!(
+            text!(
                 "{source} got no reply to its hand-over, and served the range again from {}, so the range had two owners.",
                 (facts.time)(resumption.at)
             ),
@@ -254,7 +255,7 @@ pub(super) fn of_tables(settings: &tables::Settings, facts: &Circumstances<'_>) 
     if inputs.is_empty() {
         return Vec::new();
     }
-    let text = format!(
+    let text = text!(
         "The log holds the statement, so each replica {}.",
         inputs.join(", and ")
     );
@@ -267,7 +268,7 @@ pub(super) fn of_tables(settings: &tables::Settings, facts: &Circumstances<'_>) 
     };
     let mut failed = facts.history.operations().filter(|it| it.is_fail());
     if let Some(failed) = failed.rfind(is_earlier_insert).filter(|_| is_counted) {
-        let text = format!(
+        let text = text!(
             "An insert that failed at {} was never logged, but it can advance the leader's counter.",
             (facts.time)(failed.invoked_at)
         );

@@ -63,7 +63,7 @@ pub use logged::logged_writes;
 use seedbed_checkers::history::History;
 use seedbed_search::Hazard;
 use seedbed_sim::{NodeId, Seed, Span};
-use seedbed_view::view::MainPicture;
+use seedbed_view::view::{MainPicture, NodeRole};
 
 use self::checks::{Checks, Promise, Support};
 use self::mechanisms::{Circumstances, Sentences};
@@ -338,7 +338,7 @@ pub trait Family {
     }
 
     /// Returns the word that views show for a replica's role, if it differs from the usual one.
-    fn role_name(&self, _replica: NodeId) -> Option<&'static str> {
+    fn role(&self, _replica: NodeId) -> Option<NodeRole> {
         None
     }
 

@@ -25,6 +25,7 @@ use seedbed_checkers::history::{self, History, Operation, OperationId};
 use seedbed_model::file::model::Arrivals;
 use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_sim::{EventId, Instant, NodeId, RecordKind, Span, Trace};
+use seedbed_text::Text;
 use seedbed_view::view::{AnomalyView, DiagramQuery, DiagramView, PoolView, ReignView};
 
 use self::content::{Content, Range};
@@ -72,7 +73,7 @@ pub fn focus_on(operations: Vec<OperationId>, at: Instant) -> Arc<AnomalyView> {
         at,
         step: 0,
         guarantee: CheckId::default(),
-        summary: String::new(),
+        summary: Text::new(),
         story: Vec::new(),
         operations,
     })

@@ -8,6 +8,7 @@ use seedbed_checkers::measures::{Behind, Selection, each_read};
 use seedbed_model::file::intended::Harm;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, NodeId, Span};
+use seedbed_text::{Text, text};
 use seedbed_view::view::ticks;
 
 use super::Doubts;
@@ -57,7 +58,7 @@ impl Doubts<'_> {
     pub(super) fn doubt_growth(&mut self) {
         let history = self.question.history;
         if let Some((group, age)) = self.growing_staleness() {
-            let harm = format!(
+            let harm = text!(
                 "Reads{group} were stale by {} when the load ended, and that was still growing",
                 ticks::short(age)
             );
@@ -70,7 +71,7 @@ impl Doubts<'_> {
                 !read.is_update() && replica_of(read) == Some(name) && self.accepts_staleness(read)
             };
             if !self.bounds_lag(name) && !history.operations().any(is_accepted) {
-                let harm = format!(
+                let harm = text!(
                     "{name} was {} behind when the load ended, and its lag was still growing",
                     ticks::short(lag)
                 );
@@ -80,7 +81,7 @@ impl Doubts<'_> {
     }
 
     /// Returns the first group whose reads were ever staler, and the staleness that they reached.
-    fn growing_staleness(&self) -> Option<(String, Span)> {
+    fn growing_staleness(&self) -> Option<(Text, Span)> {
         let (history, conditions) = (self.question.history, self.conditions());
         let loaded = loaded_period(conditions);
         let periods = conditions.steady_periods(loaded);
@@ -121,7 +122,7 @@ impl Doubts<'_> {
                 let age = periods
                     .iter()
                     .find_map(|period| grown(conditions, *period, loaded.to, &peak))?;
-                Some((group.to_string(), age))
+                Some((text!("{group}"), age))
             })
     }
 

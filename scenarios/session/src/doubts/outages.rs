@@ -6,6 +6,7 @@ use seedbed_checkers::history::Operation;
 use seedbed_checkers::measures::{Access, Selection, grouped, is_answered, plural};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Instant, Span};
+use seedbed_text::{Text, text};
 use seedbed_view::view::ticks;
 
 use super::steady::Period;
@@ -66,7 +67,7 @@ impl Doubts<'_> {
             if failed.saturating_sub(accepted) >= FAILURES_MIN.max(all.div_ceil(3)) {
                 let (failed, all) = (grouped(failed), plural(all, "operation"));
                 let harm =
-                    format!("{failed} of {all}{group} failed or got no answer, without any fault");
+                    text!("{failed} of {all}{group} failed or got no answer, without any fault");
                 return self.ask_for_bound("availability", OF_UNAVAILABILITY, &harm);
             }
         }
@@ -80,8 +81,8 @@ impl Doubts<'_> {
         if history.operations().all(is_prompt) {
             return;
         }
-        let harm = |what: String, length: Span| {
-            format!(
+        let harm = |what: Text, length: Span| {
+            text!(
                 "{what} in the last {}, although a majority of the replicas was running and connected",
                 ticks::short(length)
             )
@@ -108,7 +109,7 @@ impl Doubts<'_> {
                 streak.retain(|one| !self.accepts_failure(one, Victim::Group));
                 if streak.len() >= STREAK_MIN || streak.iter().any(hangs) {
                     let harm = harm(
-                        format!("No {}{group} was served", selection.noun()),
+                        text!("No {}{group} was served", selection.noun()),
                         outage.length(),
                     );
                     return self.ask_for_bound("availability", OF_UNAVAILABILITY, &harm);
@@ -128,7 +129,7 @@ impl Doubts<'_> {
             (parts.into_iter()).find_map(|(noun, part)| Some((noun, part?)))
         {
             let harm = harm(
-                format!("Some {noun} had {stuck} failures and no success"),
+                text!("Some {noun} had {stuck} failures and no success"),
                 end.since(since),
             );
             self.ask_for_bound("availability", OF_FAILURES, &harm);

@@ -27,6 +27,7 @@ use seedbed_model::families::checks::{Cause, Violation};
 use seedbed_model::file::model::Scenario;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_text::Text;
 use seedbed_view::view::{AnomalyView, FaultView, IncidentView, Window};
 
 pub use counters::CounterHistory;
@@ -259,7 +260,7 @@ impl<'a> Recording<'a> {
     }
 
     /// Returns the family's own explanation of a finding, if it has one. `time` formats its times.
-    pub fn cause(&self, finding: &AnomalyView, time: fn(Instant) -> String) -> Option<Cause> {
+    pub fn cause(&self, finding: &AnomalyView, time: fn(Instant) -> Text) -> Option<Cause> {
         let scenario = self.scenario.configuration_at(finding.at);
         let checks = scenario.family().checks()?;
         checks.cause(&Violation {

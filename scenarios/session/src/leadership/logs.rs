@@ -7,7 +7,7 @@ use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_report::roles::{NamedRole, label_in_role};
 use seedbed_sim::{Disk, NodeId, NodeState};
 use seedbed_view::view::{
-    BarsView, FactView, MarkView, PartKind, PartView, PlacesView, RowView, SectionView,
+    BarsView, FactKind, FactView, MarkView, PartKind, PartView, PlacesView, RowView, SectionView,
 };
 
 use crate::core::Core;
@@ -161,7 +161,7 @@ fn section_of(logs: &[ReplicaLog], parts_after: Option<u64>) -> SectionView {
         Some(FactView {
             label: log.name.clone(),
             text: parked_in_words(&log.status.parked)?,
-            is_under_way: false,
+            kind: FactKind::Other,
             rank: 1,
         })
     });

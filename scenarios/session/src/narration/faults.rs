@@ -6,6 +6,7 @@ use seedbed_report::StoryLine;
 use seedbed_report::text::plural;
 use seedbed_sim::{Direction, DiskFault, DiskFaultKind, Fault, LinkTarget, NodeId, Span};
 use seedbed_text::words::list;
+use seedbed_text::{Text, text};
 
 use crate::event_text;
 use crate::faults::FaultEntry;
@@ -25,8 +26,8 @@ pub(super) fn lines(entries: &[FaultEntry], names: &[String]) -> Vec<StoryLine> 
     for group in groups.filter(|group| group.iter().any(|it| !it.had_no_effect)) {
         let first = group[0];
         let until = match first.to.filter(|_| !first.active) {
-            Some(to) => format!("until {to}"),
-            None => "until the end".to_owned(),
+            Some(to) => text!("until {to}"),
+            None => "until the end".into(),
         };
         let texts = match shared_sentence(group, names) {
             Some(text) => vec![text],
@@ -39,7 +40,7 @@ pub(super) fn lines(entries: &[FaultEntry], names: &[String]) -> Vec<StoryLine> 
             StoryLine::fault(
                 first.triggered_at.unwrap_or(first.from),
                 kind_in_files(&first.fault),
-                format!("{text} {until}"),
+                text!("{text} {until}"),
             )
         }));
     }
@@ -48,7 +49,7 @@ pub(super) fn lines(entries: &[FaultEntry], names: &[String]) -> Vec<StoryLine> 
 
 /// Returns a single sentence that describes several crashes, several disk replacements, or the
 /// cutting of all links between two sets of nodes.
-fn shared_sentence(group: &[&FaultEntry], names: &[String]) -> Option<String> {
+fn shared_sentence(group: &[&FaultEntry], names: &[String]) -> Option<Text> {
     if group.len() < 2 || group[0].by.is_some() {
         return None;
     }
@@ -57,13 +58,13 @@ fn shared_sentence(group: &[&FaultEntry], names: &[String]) -> Option<String> {
         name_list(&nodes, names)
     };
     match &group[0].fault {
-        Fault::Crash { .. } => Some(format!("{} crash, and are down", nodes())),
-        Fault::Replace { .. } => Some(format!("{} lose their disks, and are down", nodes())),
+        Fault::Crash { .. } => Some(text!("{} crash, and are down", nodes())),
+        Fault::Replace { .. } => Some(text!("{} lose their disks, and are down", nodes())),
         Fault::Cut { .. } => {
             let [near, far] = sides_of_cuts(group)?;
             let verb = if near.len() == 1 { "is" } else { "are" };
             let (near, far) = (name_list(&near, names), name_list(&far, names));
-            Some(format!("{near} {verb} cut off from {far}"))
+            Some(text!("{near} {verb} cut off from {far}"))
         }
         _ => None,
     }
@@ -94,67 +95,69 @@ fn sides_of_cuts(group: &[&FaultEntry]) -> Option<[Vec<NodeId>; 2]> {
 }
 
 /// Describes a fault in a sentence that can be continued with `until …`.
-fn sentence(entry: &FaultEntry, names: &[String]) -> String {
+fn sentence(entry: &FaultEntry, names: &[String]) -> Text {
     let name = |node: &NodeId| &names[node.index()];
     let messages = |link: &LinkTarget| {
         let (from, to) = (name(&link.from), name(&link.to));
         match link.direction {
-            Direction::Both => format!("messages between {from} and {to}"),
-            Direction::OneWay => format!("messages from {from} to {to}"),
+            Direction::Both => text!("messages between {from} and {to}"),
+            Direction::OneWay => text!("messages from {from} to {to}"),
         }
     };
     if let Some(trigger) =
         event_text::trigger(&entry.fault).filter(|_| entry.triggered_at.is_some())
     {
-        return format!(
+        return text!(
             "{} crashes {trigger}, and is down",
             name(&entry.fault.nodes()[0])
         );
     }
     match &entry.fault {
         Fault::Crash { node } => match &entry.by {
-            Some(by) => format!("{} powers off {}, which is down", name(by), name(node)),
-            None => format!("{} crashes, and is down", name(node)),
+            Some(by) => text!("{} powers off {}, which is down", name(by), name(node)),
+            None => text!("{} crashes, and is down", name(node)),
         },
         Fault::SiteDown { nodes } if nodes.len() == 1 => {
-            format!("{} crashes, and is down", name(&nodes[0]))
+            text!("{} crashes, and is down", name(&nodes[0]))
         }
-        Fault::Replace { node } => format!("{} loses its disk, and is down", name(node)),
-        Fault::Pause { node } => format!("{} is paused", name(node)),
-        Fault::Cut { link, .. } => format!("{} do not get through", messages(link)),
+        Fault::Replace { node } => text!("{} loses its disk, and is down", name(node)),
+        Fault::Pause { node } => text!("{} is paused", name(node)),
+        Fault::Cut { link, .. } => text!("{} do not get through", messages(link)),
         Fault::Partition { sides, .. } => {
             let sides: Vec<String> = sides.iter().map(|side| name_list(side, names)).collect();
             match sides.as_slice() {
-                [one, other] => format!("a partition separates {one} from {other}"),
-                _ => format!(
+                [one, other] => text!("a partition separates {one} from {other}"),
+                _ => text!(
                     "a partition splits the network into ({})",
                     sides.join("), (")
                 ),
             }
         }
-        Fault::Delay { link, extra } => format!("{} take {extra} longer", messages(link)),
+        Fault::Delay { link, extra } => text!("{} take {extra} longer", messages(link)),
         Fault::Jitter { link, extra } => {
-            format!("{} get a random delay ({extra})", messages(link))
+            text!("{} get a random delay ({extra})", messages(link))
         }
-        Fault::ClockOffset { node, nanos } => format!(
+        Fault::ClockOffset { node, nanos } => text!(
             "the clock of {} is {} {}",
             name(node),
             Span::from_nanos(nanos.unsigned_abs()),
             if *nanos < 0 { "behind" } else { "ahead" }
         ),
-        Fault::ClockDrift { node, ppm } => format!(
+        Fault::ClockDrift { node, ppm } => text!(
             "the clock of {} runs {}% {}",
             name(node),
             f64::from(ppm.unsigned_abs()) / 10_000.0,
             if *ppm < 0 { "slow" } else { "fast" }
         ),
-        Fault::Slow { .. } | Fault::Leave { .. } | Fault::ClockFreeze { .. } => entry.what(names),
+        Fault::Slow { .. } | Fault::Leave { .. } | Fault::ClockFreeze { .. } => {
+            entry.what(names).into()
+        }
         Fault::Disk(DiskFault { node, kind, .. }) => match kind {
-            DiskFaultKind::LyingSyncs(_) => format!("the disk of {} lies about syncs", name(node)),
-            DiskFaultKind::SyncErrors(_) => format!("syncs can fail on {}", name(node)),
-            _ => format!("fault: {},", entry.what(names)),
+            DiskFaultKind::LyingSyncs(_) => text!("the disk of {} lies about syncs", name(node)),
+            DiskFaultKind::SyncErrors(_) => text!("syncs can fail on {}", name(node)),
+            _ => text!("fault: {},", entry.what(names)),
         },
-        _ => format!("fault: {},", entry.what(names)),
+        _ => text!("fault: {},", entry.what(names)),
     }
 }
 

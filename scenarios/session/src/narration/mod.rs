@@ -21,6 +21,7 @@ use seedbed_report::text::{nanos, shown_time};
 use seedbed_report::{Execution, FailoverReport, GeneratedValues, Report, StoryLine};
 use seedbed_sim::{EventId, Instant, Kind, Span};
 use seedbed_text::words::list;
+use seedbed_text::{Text, text};
 use seedbed_view::view::StopView;
 
 use super::changes::{describe_assignments, describe_interception};
@@ -65,7 +66,9 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> Report {
         ));
     }
     story.order_by_key(|it| (it.at(), it.ends_a_step()));
-    report.warnings.extend(recorded_warnings(plan, core));
+    report
+        .warnings
+        .extend(recorded_warnings(plan, core).into_iter().map(Text::from));
     report.add_sections(
         sections(plan, core, None, &mut ViewCache::default()),
         charts(plan, core, &mut ViewCache::default()),
@@ -95,7 +98,7 @@ fn execution(plan: &Plan, core: &Core) -> Option<Execution> {
 /// Returns the main lines of the story, each at the event after which it is true.
 pub(super) fn stops(plan: &Plan, core: &Core) -> Vec<StopView> {
     let (trace, history) = (core.cluster.trace(), &core.lifecycle.history);
-    let stop = |(line, caption): (&StoryLine, String)| {
+    let stop = |(line, caption): (&StoryLine, Text)| {
         // A line on an operation includes its outcome.
         let operation = line.invocation().and_then(|event| {
             let at = line.at();
@@ -106,7 +109,7 @@ pub(super) fn stops(plan: &Plan, core: &Core) -> Vec<StopView> {
         });
         match operation.and_then(|it| it.completed.as_ref()) {
             Some(end) if end.at.since(line.at()) >= LONG_OPERATION => {
-                StopView::new(end.at, end.by, format!("from {}, {caption}", line.at()))
+                StopView::new(end.at, end.by, text!("from {}, {caption}", line.at()))
             }
             Some(end) => StopView::new(end.at, end.by, caption),
             None => {
@@ -171,7 +174,7 @@ fn changes(plan: &Plan, end: Instant) -> impl Iterator<Item = StoryLine> {
             ChangeAction::Lift(_) => return None,
         };
         let at = Instant::ZERO + change.at;
-        (at <= end).then(|| StoryLine::event(at, "change", format!("change: {text}")))
+        (at <= end).then(|| StoryLine::event(at, "change", text!("change: {text}")))
     })
 }
 
@@ -183,14 +186,14 @@ fn failover(failover: &FailoverReport) -> StoryLine {
         ..
     } = failover;
     let takeover = if leader == before {
-        format!("{leader} leads again, in epoch {epoch}")
+        text!("{leader} leads again, in epoch {epoch}")
     } else {
-        format!("{leader} takes over from {before}, in epoch {epoch}")
+        text!("{leader} takes over from {before}, in epoch {epoch}")
     };
     let text = match Span::from_nanos(nanos(failover.two_led_ms)) {
         Span::ZERO => takeover,
         overlap => {
-            format!("{takeover}; for {overlap}, two replicas believe that they lead (split brain)")
+            text!("{takeover}; for {overlap}, two replicas believe that they lead (split brain)")
         }
     };
     let at = Instant::from_nanos(nanos(failover.elected_ms));
@@ -204,8 +207,8 @@ fn milestones(plan: &Plan, core: &Core, series: &MilestoneSeries) -> Vec<(u64, S
         Some(client) if client.user != client.name => format!("{}'s client", user_name(client)),
         _ => core.labels.label(it.node, it.at).to_owned(),
     };
-    let line = |it: &Milestone, remark: String| {
-        let text = format!("{} {}{remark}", subject(it), without_padding(&it.text));
+    let line = |it: &Milestone, remark: Text| {
+        let text = text!("{} {}{remark}", subject(it), without_padding(&it.text));
         (it.index, StoryLine::event(it.at, series.kind.0, text))
     };
     let groups = series.first.chunk_by(|one, next| {
@@ -214,12 +217,12 @@ fn milestones(plan: &Plan, core: &Core, series: &MilestoneSeries) -> Vec<(u64, S
     if series.count > series.first.len() as u64 || groups.clone().count() > SERIES_LINES_MAX {
         let here = series.count_at_first_node;
         let remark = match (here, series.count - here) {
-            (_, 0) => format!("; the first of {} such events", grouped(here)),
-            (1, others) => format!(
+            (_, 0) => text!("; the first of {} such events", grouped(here)),
+            (1, others) => text!(
                 "; {} more such events follow at other nodes",
                 grouped(others)
             ),
-            (_, others) => format!(
+            (_, others) => text!(
                 "; the first of {} such events at this node, with {} more at others",
                 grouped(here),
                 grouped(others)
@@ -234,14 +237,14 @@ fn milestones(plan: &Plan, core: &Core, series: &MilestoneSeries) -> Vec<(u64, S
             let others: Vec<String> = others.map(subject).collect();
             let last = group[group.len() - 1].at;
             let by = if last.since(group[0].at) >= Span::from_millis(1) {
-                format!(", by {}", shown_time(last))
+                text!(", by {}", shown_time(last))
             } else {
-                String::new()
+                Text::new()
             };
             let remark = match others.len() {
-                0 => String::new(),
-                1 => format!("; so does {}{by}", others[0]),
-                _ => format!("; so do {}{by}", list(&others)),
+                0 => Text::new(),
+                1 => text!("; so does {}{by}", others[0]),
+                _ => text!("; so do {}{by}", list(&others)),
             };
             line(&group[0], remark)
         })

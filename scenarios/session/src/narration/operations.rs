@@ -1,7 +1,7 @@
 //! Describes scripted operations, and the final values that they produce, as sentences for a run's
 //! narrative.
 
-use std::fmt::Write as _;
+use std::sync::Arc;
 
 use seedbed_checkers::checkers::isolation::describe_transaction;
 use seedbed_checkers::checkers::{FinalState, Setting};
@@ -15,7 +15,7 @@ use seedbed_report::{Report, StoryLine};
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::shorten;
 use seedbed_text::visible;
-use seedbed_text::words::list;
+use seedbed_text::{Text, text};
 
 use super::{is_generated, user_name};
 use crate::NodeLabels;
@@ -91,27 +91,27 @@ pub(super) fn ending(report: &Report, history: &History, state: &FinalState) -> 
         }
         all_were_read &= last.is_ok() && !last.is_update() && last.returned() == value;
         values.push(match value {
-            Some(_) => format!("{key} = {}", show(last, value, &collections)),
-            None => format!("no {key}"),
+            Some(_) => text!("{key} = {}", show(last, value, &collections)),
+            None => text!("no {key}"),
         });
     }
-    let text = format!("in the end, the replicas hold {}", list(&values));
+    let text = text!("in the end, the replicas hold {}", Text::list(&values));
     (!all_were_read).then(|| StoryLine::event(at, "end", text))
 }
 
 /// Lists the final keys and values after a run of transactions, if there are only a few.
-fn final_rows(state: &FinalState) -> Option<String> {
+fn final_rows(state: &FinalState) -> Option<Text> {
     let rows = state.replicas.iter().flat_map(|it| it.contents.iter());
     let rows: SortedMap<_, _> = rows.filter(|(_, value)| **value != Value::Null).collect();
     if !(1..=FINAL_ROWS_MAX).contains(&rows.len()) || !state.differing_keys().is_empty() {
         return None;
     }
-    let row = |(key, value): (_, &Value)| {
-        format!("{key} = {}", shorten(&value.to_string(), VALUE_CHARS_MAX))
+    let row = |(key, value): (&Arc<str>, &Value)| {
+        text!("{key} = {}", shorten(&value.to_string(), VALUE_CHARS_MAX))
     };
-    Some(format!(
+    Some(text!(
         "in the end, the store holds {}",
-        list(&Vec::from_iter(rows.into_iter().map(row)))
+        Text::list(&Vec::from_iter(rows.into_iter().map(row)))
     ))
 }
 
@@ -132,7 +132,7 @@ impl Narrator<'_> {
         let is_stale = self.stale_reads.contains(&operation.id);
         let text = match self.history.accesses(operation.id) {
             Some(_) => describe_transaction(self.history, operation.id),
-            None => format!(
+            None => text!(
                 "{} {}{}",
                 self.user(operation),
                 self.request(operation),
@@ -160,64 +160,64 @@ impl Narrator<'_> {
         }
     }
 
-    fn request(&self, operation: &Operation) -> String {
+    fn request(&self, operation: &Operation) -> Text {
         let key = shorten(&operation.key, VALUE_CHARS_MAX);
         let show = |value| show(operation, value, &self.collections);
         match &operation.function {
-            Function::Write(value) => format!("writes {key} = {}", show(Some(value))),
-            Function::CompareAndSet { expected, new } => format!(
+            Function::Write(value) => text!("writes {key} = {}", show(Some(value))),
+            Function::CompareAndSet { expected, new } => text!(
                 "sets {key} to {} if it holds {}",
                 show(Some(new)),
                 show(expected.as_ref())
             ),
-            Function::Add(amount) => format!("adds {amount} to {key}"),
-            Function::Append(value) => format!("appends {} to {key}", show(Some(value))),
-            Function::Insert(value) => format!("adds {} to {key}", show(Some(value))),
-            Function::Remove(value) => format!("removes {} from {key}", show(Some(value))),
-            Function::Create(value) => format!("inserts {} into {key}", show(Some(value))),
-            Function::Execute(text) if !self.has_keys => format!("calls {}", unquoted(text)),
+            Function::Add(amount) => text!("adds {amount} to {key}"),
+            Function::Append(value) => text!("appends {} to {key}", show(Some(value))),
+            Function::Insert(value) => text!("adds {} to {key}", show(Some(value))),
+            Function::Remove(value) => text!("removes {} from {key}", show(Some(value))),
+            Function::Create(value) => text!("inserts {} into {key}", show(Some(value))),
+            Function::Execute(text) if !self.has_keys => text!("calls {}", unquoted(text)),
             Function::Execute(text) => {
                 let harness = self.scenario.family().harness();
                 let text =
                     harness.map_or_else(|| text.to_string(), |it| it.to_statement(operation));
                 let text = shorten(&text, STATEMENT_CHARS_MAX);
-                format!("runs {}", visible::quoted(&text))
+                text!("runs {}", visible::quoted(&text))
             }
-            other => format!("{}s {key}", other.name()),
+            other => text!("{}s {key}", other.name()),
         }
     }
 
-    fn result(&self, operation: &Operation, is_stale: bool) -> String {
+    fn result(&self, operation: &Operation, is_stale: bool) -> Text {
         let Some(completed) = &operation.completed else {
-            return ", and gets no answer".to_owned();
+            return ", and gets no answer".into();
         };
         let end = completed.at;
         let value = match &completed.completion {
             Completion::Ok(value) => value.as_ref(),
-            Completion::Fail(reason) => return format!("; it fails at {end} ({reason})"),
+            Completion::Fail(reason) => return text!("; it fails at {end} ({reason})"),
             Completion::Info(reason) => {
-                return format!("; the outcome is unknown at {end} ({reason})");
+                return text!("; the outcome is unknown at {end} ({reason})");
             }
         };
         let replica = self
             .labels
             .answered_by(operation)
             .filter(|_| self.names_replicas);
-        let place = replica.map(|it| format!(" at {it}")).unwrap_or_default();
+        let place = replica.map(|it| text!(" at {it}")).unwrap_or_default();
         let shown = match value {
             Some(value) if !self.has_keys => unquoted(value),
             _ => show(operation, value, &self.collections),
         };
         let mut text = match (&operation.function, value, replica) {
             (Function::Read, ..) | (Function::Execute(_), Some(_), _) => {
-                format!("{place} and gets {shown}")
+                text!("{place} and gets {shown}")
             }
-            (Function::Create(_), ..) => format!("{place} and gets the number {shown}"),
-            (.., Some(replica)) => format!("; {replica} acknowledges"),
-            (.., None) => String::new(),
+            (Function::Create(_), ..) => text!("{place} and gets the number {shown}"),
+            (.., Some(replica)) => text!("; {replica} acknowledges"),
+            (.., None) => Text::new(),
         };
         if is_stale {
-            text.push_str(" (stale)");
+            text += " (stale)";
         }
         let took = end.since(operation.invoked_at);
         if took >= SLOW {
@@ -226,7 +226,7 @@ impl Narrator<'_> {
             } else {
                 " after"
             };
-            let _ = write!(text, "{link} {took}");
+            text += text!("{link} {took}");
         }
         text
     }
@@ -248,18 +248,18 @@ fn collections(history: &History) -> SortedSet<&str> {
         .collect()
 }
 
-fn unquoted(value: &Value) -> String {
-    shorten(&visible::line(&value.to_string()), STATEMENT_CHARS_MAX)
+fn unquoted(value: &Value) -> Text {
+    shorten(&visible::line(&value.to_string()), STATEMENT_CHARS_MAX).into()
 }
 
 /// Formats a value of the operation's key.
-fn show(operation: &Operation, value: Option<&Value>, collections: &SortedSet<&str>) -> String {
+fn show(operation: &Operation, value: Option<&Value>, collections: &SortedSet<&str>) -> Text {
     let quote = |value: &Value| match value {
-        Value::Text(_) => visible::quoted(&shorten(&operation.show(value), VALUE_CHARS_MAX)),
-        other => other.to_string(),
+        Value::Text(_) => Text::value(&shorten(&operation.show(value), VALUE_CHARS_MAX)),
+        other => text!("{other}"),
     };
     let Some(value) = value else {
-        return "nothing".to_owned();
+        return "nothing".into();
     };
     let Some(elements) = value.as_list() else {
         return quote(value);
@@ -268,12 +268,12 @@ fn show(operation: &Operation, value: Option<&Value>, collections: &SortedSet<&s
         operation.executes() || elements.len() < 2 || collections.contains(&*operation.key);
     if elements.len() > ELEMENTS_MAX {
         let what = if is_collection { "element" } else { "sibling" };
-        return plural(elements.len() as u64, what);
+        return plural(elements.len() as u64, what).into();
     }
-    let quoted: Vec<String> = elements.iter().map(quote).collect();
+    let quoted: Vec<Text> = elements.iter().map(quote).collect();
     if is_collection {
-        format!("[{}]", quoted.join(", "))
+        text!("[{}]", Text::join(&quoted, ", "))
     } else {
-        format!("siblings {}", list(&quoted))
+        text!("siblings {}", Text::list(&quoted))
     }
 }

@@ -15,7 +15,7 @@ use seedbed_checkers::measures::{Behind, StaleReads};
 use seedbed_sim::{NodeId, NodeState};
 use seedbed_text::words::plural;
 use seedbed_view::view::{
-    BarsView, FactView, PartKind, PartView, PlacesView, RowView, SectionView,
+    BarsView, FactKind, FactView, PartKind, PartView, PlacesView, RowView, SectionView,
 };
 
 use crate::core::Core;
@@ -72,7 +72,7 @@ fn stale_reads(history: &History, known: Option<&StaleReads>) -> Option<SectionV
                 "read {} at {}: {versions} and {} behind",
                 read.key, read.invoked_at, it.time
             ),
-            is_under_way: false,
+            kind: FactKind::Other,
             rank: 1,
         }
     };
@@ -138,7 +138,7 @@ fn section_view(first: &Section, nodes: &[NodeSections]) -> SectionView {
         view.facts.extend(section.facts.iter().map(|fact| FactView {
             label: node.name.clone(),
             text: format!("{}: {}", fact.name, without_padding(&fact.value)),
-            is_under_way: false,
+            kind: FactKind::Other,
             rank: 1,
         }));
     }

@@ -30,7 +30,7 @@ use seedbed_model::cluster::recorder::RunContext;
 use seedbed_model::families::words;
 use seedbed_sim::{EventId, NodeId, TraceLevel};
 use seedbed_view::view::{
-    FactView, HighlightView, ProtocolSection, SectionKind, SectionView, TableCell,
+    FactKind, FactView, HighlightView, ProtocolSection, SectionKind, SectionView, TableCell,
 };
 
 pub(super) use self::entries::SeenEntries;
@@ -120,7 +120,7 @@ fn chart(section: ProtocolSection) -> SectionView {
                 cells.map(|(column, cell)| format!("{}: {}", column.title, cell.text)),
             )
             .join("; "),
-            is_under_way: false,
+            kind: FactKind::Other,
             rank: 1,
         }
     };
@@ -183,7 +183,7 @@ pub(super) fn record(plan: &Plan, core: &mut Core, nodes: &[NodeId]) {
                 core.cluster.now(),
                 EventId(core.cluster.trace().count()),
                 title,
-                summary,
+                summary.into(),
             )));
         }
     }

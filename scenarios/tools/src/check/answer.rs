@@ -5,6 +5,7 @@ use std::fmt;
 use seedbed_checkers::checkers::guarantee::Standing;
 use seedbed_checkers::checkers::{Finding, Order, Question, Witness};
 use seedbed_ordered::SortSlice;
+use seedbed_text::Text;
 use serde::Serialize;
 
 use super::coverage::{self, Outcomes, Support};
@@ -50,7 +51,7 @@ pub struct Rung {
     pub reason: Option<String>,
     /// A description of the violation, if any, with one sentence per line.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub story: Vec<String>,
+    pub story: Vec<Text>,
     /// The proof of the violation, if any.
     #[serde(skip)]
     pub proof: Option<Box<Witness>>,
@@ -74,7 +75,7 @@ impl Rung {
             Finding::Holds => {}
             Finding::Undecided(reason) => {
                 rung.verdict = Verdict::Undecided;
-                rung.reason = Some(reason.clone());
+                rung.reason = Some(reason.to_string());
             }
             Finding::Violated { first, .. } => {
                 let proof = judge.explain(question, first, case.clock());

@@ -74,7 +74,7 @@ impl Answer {
             finding: rung
                 .proof
                 .as_ref()
-                .map_or(String::new(), |it| it.summary.clone()),
+                .map_or(String::new(), |it| it.summary.to_string()),
             untested: support.not_checked,
             rung: rung.clone(),
         };

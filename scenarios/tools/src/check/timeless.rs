@@ -7,6 +7,7 @@
 
 use seedbed_checkers::checkers::guarantee::Standing;
 use seedbed_checkers::checkers::{Finding, Question, Setting, Term, Terms, Unsupported, Witness};
+use seedbed_text::text;
 
 use super::judges::{self, Judge};
 
@@ -52,7 +53,7 @@ pub(super) fn ask(judge: Judge, question: &Question<'_>) -> Result<Standing, Uns
 /// which is meaningless without times.
 fn tell_versions_alone(proof: &mut Witness, most: u64) {
     let many = if most == 1 { "" } else { "s" };
-    let why = format!(
+    let why = text!(
         "Before the read began, more than {most} newer version{many} had taken effect: bounded-staleness is violated."
     );
     if let Some(last) = proof.story.last_mut() {
@@ -79,7 +80,7 @@ fn undecided(judge: Judge, terms: Terms) -> Standing {
     );
     Standing {
         guarantee: judge,
-        finding: Finding::Undecided(reason),
+        finding: Finding::Undecided(reason.into()),
         by: None,
         states: 0,
     }

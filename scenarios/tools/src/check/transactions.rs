@@ -14,6 +14,7 @@ use seedbed_checkers::history::{OperationId, Value};
 use seedbed_import::ImportedTransactions;
 use seedbed_ordered::SortSlice;
 use seedbed_report::Conclusion;
+use seedbed_text::Text;
 use serde::Serialize;
 
 use crate::draw::cycle::{self, CycleNode};
@@ -67,7 +68,7 @@ struct JsonAnomaly<'a> {
     count: u64,
     witness: Vec<u64>,
     cycle: Vec<JsonEdge<'a>>,
-    story: Vec<String>,
+    story: Vec<Text>,
 }
 
 #[derive(Serialize)]
@@ -210,7 +211,7 @@ impl<'a> TransactionAnswer<'a> {
         let described = anomaly.evidence().into_iter();
         let described = described.map(|id| format!("{}: {}", self.name(id), self.details(id)));
         rung.story
-            .splice(0..0, described.filter(|_| !self.is_bank()));
+            .splice(0..0, described.filter(|_| !self.is_bank()).map(Text::from));
         rung
     }
 
@@ -266,6 +267,7 @@ impl<'a> TransactionAnswer<'a> {
         };
         let mut sentences = anomaly.explain(&|id| self.name(id));
         let notes = sentences.split_off(anomaly.cycle.len());
+        let notes = Vec::from_iter(notes.into_iter().map(String::from));
         let mut arrows = anomaly.cycle.iter().zip(sentences);
         let nodes = anomaly.transactions.iter().map(|&id| {
             let heading = match self.imported.lines.get(id.index()) {
@@ -276,7 +278,7 @@ impl<'a> TransactionAnswer<'a> {
             };
             let node = CycleNode::new(heading, self.details(id));
             match arrows.next() {
-                Some((edge, reason)) => node.with_arrow(edge.label(), reason),
+                Some((edge, reason)) => node.with_arrow(edge.label().into(), reason.into()),
                 None => node,
             }
         });
@@ -404,7 +406,7 @@ impl<'a> TransactionAnswer<'a> {
                 to: self.last_line(edge.to),
                 r#type: edge.kind.name(),
                 key: edge.key.as_ref(),
-                reason: reason.clone(),
+                reason: reason.to_string(),
             });
         JsonAnomaly {
             name: anomaly.name(),

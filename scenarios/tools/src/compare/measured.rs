@@ -228,9 +228,9 @@ fn run_unguarded(name: &str, design: &Design, seed: u64) -> Ran {
                     .collect(),
                 not_checked: verdicts
                     .into_iter()
-                    .filter_map(|it| Some((it.check.to_string(), it.reason()?.to_owned())))
+                    .filter_map(|it| Some((it.check.to_string(), it.reason()?.to_string())))
                     .collect(),
-                warnings,
+                warnings: warnings.into_iter().map(String::from).collect(),
                 broke_off: None,
             }
         }

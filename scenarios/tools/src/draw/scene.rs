@@ -97,9 +97,9 @@ fn show_roles_in_window(scene: &mut Scene, session: &Session) {
         replay.view(Window::plain(at, at)).nodes
     });
     for lane in &mut scene.lanes {
-        let [first, last] = [&first, &last].map(|nodes| &nodes[lane.node.index()].role);
+        let [first, last] = [&first, &last].map(|nodes| nodes[lane.node.index()].role.name());
         lane.role = if first == last {
-            first.clone()
+            first.to_owned()
         } else {
             format!("{first} → {last}")
         };
@@ -155,7 +155,7 @@ fn choose_lanes(
     let lane = |node: &NodeView| Lane {
         node: node.id,
         name: node.name.clone(),
-        role: node.role.clone(),
+        role: node.role.name().to_owned(),
         is_client: !node.is_replica,
     };
     scene.lanes = ranked.into_iter().map(lane).collect();

@@ -369,7 +369,7 @@ impl<'a> Collector<'a> {
                 "" => String::new(),
                 site => format!(", {site}"),
             };
-            let named = format!("{} ({}{site})", node.name, node.role);
+            let named = format!("{} ({}{site})", node.name, node.role.name());
             let main = thread(node.id, Thread::Handlers);
             events.extend(process_metadata(pid, main, pid, &named));
             for (which, title) in [

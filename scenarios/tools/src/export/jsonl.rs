@@ -41,7 +41,7 @@ pub fn lines(session: &Session) -> impl Iterator<Item = String> + '_ {
 fn header(session: &Session, view: &View) -> String {
     let node = |node: &NodeView| Node {
         name: node.name.clone(),
-        role: node.role.clone(),
+        role: node.role.name().to_owned(),
         site: node.site.clone(),
     };
     let header = Header {

@@ -6,7 +6,7 @@ use seedbed_ordered::SortedSet;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 use seedbed_view::view::{
     ArrowView, AxisPoint, BandKind, BandView, Delivery, DiagramView, Emphasis, MessageKind,
-    NodeState, NodeView, OperationBarView, OperationState, TimeAxis,
+    NodeRole, NodeState, NodeView, OperationBarView, OperationState, TimeAxis,
 };
 
 use super::{Event, Message, RecordedRun};
@@ -25,7 +25,7 @@ impl RecordedRun {
             id,
             name: node.name.clone(),
             site: String::new(),
-            role: node.role.clone(),
+            role: NodeRole::find(&node.role).unwrap_or(NodeRole::Replica),
             // The file has only the role at the end, so the diagram names none.
             is_replica: false,
             state: if down.contains(&id) {
@@ -44,6 +44,8 @@ impl RecordedRun {
             restarts: 0,
             clock_error_nanos: 0,
             doing: String::new(),
+            phase: None,
+            is_unassigned: false,
         }))
     }
 

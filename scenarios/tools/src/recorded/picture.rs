@@ -6,6 +6,7 @@ use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::OperationId;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 use seedbed_text::layout::excerpt;
+use seedbed_text::text;
 use seedbed_view::draw::scale::Scale;
 use seedbed_view::draw::scene::{self, Bar, Down, End, FaultSpan, Labels, Lane, Note, Part, Scene};
 use seedbed_view::draw::{Picture, picture};
@@ -91,9 +92,9 @@ impl RecordedRun {
                 at: self.ended_at(),
                 step: 0,
                 guarantee: CheckId::default(),
-                summary: excerpt(&failure.summary, 2 * LINE_MAX),
+                summary: excerpt(&failure.summary, 2 * LINE_MAX).into(),
                 story: events
-                    .map(|it| format!("{}: {}", it.at(), excerpt(&it.text, LINE_MAX)))
+                    .map(|it| text!("{}: {}", it.at(), excerpt(&it.text, LINE_MAX)))
                     .collect(),
                 operations: Vec::new(),
             })

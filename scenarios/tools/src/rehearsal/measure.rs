@@ -9,7 +9,7 @@ use seedbed_checkers::measures;
 use seedbed_model::file::Scenario;
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{Instant, Seed, Span};
-use seedbed_view::view::{NodeState, Window};
+use seedbed_view::view::{NodeRole, NodeState, Window};
 
 use super::failures::{ISOLATED_READER, ISOLATED_WRITER, Timeline, WRITER};
 use super::{FIGURES, Figure};
@@ -221,7 +221,7 @@ fn obstacle(run: &Session, scenario: &Scenario) -> String {
     let is_reachable = |id| !is_cut || id != scenario.leader();
     let leader = up
         .iter()
-        .find(|it| it.role == "leader" && is_reachable(it.id));
+        .find(|it| it.role == NodeRole::Leader && is_reachable(it.id));
     if let Some(node) = arbiter.or(leader).filter(|it| !it.doing.is_empty()) {
         return format!("{} {}", node.name, node.doing);
     }

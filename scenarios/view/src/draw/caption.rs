@@ -2,12 +2,13 @@
 //! legend and a list of omissions.
 
 use seedbed_ordered::SortedSet;
+use seedbed_text::Text;
 
 use super::canvas::{Anchor, Area, Canvas, Point, width, wrap};
 use super::picture::{MARGIN, WIDE, badge};
 use super::scene::{Bar, End, Part, Scene};
 use super::thin::Kept;
-pub use seedbed_sim::describe::ordinal;
+use seedbed_sim::describe::ordinal;
 
 const LINE: f64 = 18.0;
 const SIZE: f64 = 12.0;
@@ -155,7 +156,7 @@ impl Pen<'_> {
         &mut self,
         heading: &str,
         preface: Option<&str>,
-        story: &[String],
+        story: &[Text],
         operations: usize,
     ) {
         self.paragraph("strong red", heading, 0.0);

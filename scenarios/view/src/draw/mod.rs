@@ -33,6 +33,5 @@ mod style;
 mod thin;
 pub mod timeline;
 
-pub use caption::ordinal;
 pub use page::Picture;
 pub use style::{Look, Paint, Pen, Theme};

@@ -76,6 +76,25 @@ pub enum PartKind {
     Wrong,
 }
 
+/// The subject of a fact.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FactKind {
+    /// Background work that is in progress.
+    Busy,
+    /// The absence of background work.
+    Idle,
+    /// The way in which the replica last started.
+    Recovery,
+    /// The lookups that filters have saved.
+    Filters,
+    /// The work that the engine does for its reads and writes.
+    Work,
+    /// The log that a restart replays.
+    RedoLog,
+    /// Anything else.
+    Other,
+}
+
 /// A one-line fact about an engine or a section.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FactView {
@@ -85,9 +104,9 @@ pub struct FactView {
     /// The text of the fact.
     #[serde(rename = "value")]
     pub text: String,
-    /// Whether the fact describes work in progress.
+    /// The subject, which decides where a panel shows the fact.
     #[serde(skip)]
-    pub is_under_way: bool,
+    pub kind: FactKind,
     /// The fact's priority. When space is short, facts with higher ranks are dropped first.
     #[serde(skip)]
     pub rank: u8,

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use seedbed_sim::{NodeId, Span};
 
-use super::{MessageKind, NodeView};
+use super::{MessageKind, NodeRole, NodeView};
 
 /// The data needed to draw the cluster, in addition to [`View::nodes`](super::View::nodes).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +27,7 @@ impl ClusterView {
     #[doc(hidden)]
     pub fn link_clients_to_lone_replica(&mut self, nodes: &[NodeView]) {
         if let [replica, others @ ..] = nodes
-            && others.iter().all(|node| node.role == "client")
+            && others.iter().all(|node| node.role == NodeRole::Client)
         {
             self.links.extend(others.iter().map(|client| LinkView {
                 from: client.id,

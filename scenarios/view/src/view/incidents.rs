@@ -6,6 +6,7 @@ use seedbed_checkers::checkers::CheckId;
 pub use seedbed_checkers::checkers::IncidentKind;
 use seedbed_checkers::history::OperationId;
 use seedbed_sim::{EventId, Instant};
+use seedbed_text::Text;
 
 use super::AnomalyView;
 
@@ -21,7 +22,7 @@ pub struct IncidentView {
     /// The name of the kind, such as `stale read`, `split brain` or `lost write`.
     pub title: String,
     /// A one-line description of the incident.
-    pub summary: String,
+    pub summary: Text,
     /// The guarantees whose reported violations belong to this incident. The list is empty if no
     /// checker reported the incident.
     pub guarantees: Vec<CheckId>,
@@ -58,7 +59,7 @@ pub struct ExplanationView {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StatementView {
     /// The statement, in one or two sentences.
-    pub text: String,
+    pub text: Text,
     /// The event that the statement describes, in the run being explained.
     pub event: Option<EventId>,
 }

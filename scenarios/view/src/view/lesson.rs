@@ -1,6 +1,7 @@
 //! Views of what a run teaches: its main picture, and the moments of its story.
 
 use seedbed_sim::{EventId, Instant};
+use seedbed_text::Text;
 
 /// The picture that answers a scenario's question, and to which the lab gives the most room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -40,11 +41,11 @@ pub struct StopView {
     /// Whether time passes between `event` and the stop, without another event.
     pub is_after_event: bool,
     /// One sentence without a full stop.
-    pub caption: String,
+    pub caption: Text,
     /// Whether something went wrong at this moment.
     pub is_incident: bool,
     /// The cause of the incident, in whole sentences. It is empty if the cause was not traced.
-    pub cause: String,
+    pub cause: Text,
 }
 
 impl MainPicture {
@@ -75,14 +76,14 @@ impl MainPicture {
 
 impl StopView {
     /// Creates a stop at which nothing goes wrong.
-    pub fn new(at: Instant, event: EventId, caption: String) -> Self {
+    pub fn new(at: Instant, event: EventId, caption: Text) -> Self {
         Self {
             at,
             event,
             is_after_event: false,
             caption,
             is_incident: false,
-            cause: String::new(),
+            cause: Text::new(),
         }
     }
 }

@@ -19,6 +19,7 @@ mod lesson;
 #[doc(hidden)]
 pub mod marks;
 mod protocol_section;
+mod roles;
 mod section;
 mod series;
 mod series_layout;
@@ -36,8 +37,9 @@ use std::sync::Arc;
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::history::OperationId;
 use seedbed_sim::{EventId, Fault, FaultId, Instant, NodeId, Span};
+use seedbed_text::Text;
 
-pub use boxes::{BarsView, FactView, PartKind, PartView, RowView};
+pub use boxes::{BarsView, FactKind, FactView, PartKind, PartView, RowView};
 pub use cluster::{ClusterShape, ClusterView, Flow, LinkView, MemberView, PoolView};
 pub use columns::{Cell, Columns};
 pub use comparison::{ComparisonView, DifferenceView, PairView, Trend};
@@ -51,6 +53,7 @@ pub use incidents::{ExplanationView, IncidentKind, IncidentView, StatementView};
 pub use leaders::ReignView;
 pub use lesson::{MainPicture, StopView};
 pub use protocol_section::{ComponentView, HighlightView, ProtocolSection, SectionKind};
+pub use roles::NodeRole;
 pub use section::{MarkView, PlacesView, SectionView, Shown};
 pub use series::{FaultPeriod, Plot, Series, SeriesUnit, SeriesView};
 pub use settings::{SettingView, ValueView};
@@ -167,8 +170,8 @@ pub struct NodeView {
     pub name: String,
     /// The node's site, or an empty string if the scenario names none.
     pub site: String,
-    /// The node's role, which is `leader`, `follower`, `client` or `service`.
-    pub role: String,
+    /// The node's role.
+    pub role: NodeRole,
     /// Whether the node takes part in replication. Clients and services do not.
     pub is_replica: bool,
     /// The node's run state.
@@ -198,6 +201,10 @@ pub struct NodeView {
     pub clock_error_nanos: i64,
     /// A short, one-line description of the node's current activity. May be empty.
     pub doing: String,
+    /// The version that an instance of a service runs, or the reason why it runs none.
+    pub phase: Option<String>,
+    /// Whether the node is up, but waits to be told which version to run.
+    pub is_unassigned: bool,
 }
 
 /// One follower's lag over the window, with one value per column.
@@ -267,9 +274,9 @@ pub struct AnomalyView {
     /// The violated check.
     pub guarantee: CheckId,
     /// A one-line summary of what a client saw and what it should have seen.
-    pub summary: String,
+    pub summary: Text,
     /// A description of the witness in virtual time, with one line per operation.
-    pub story: Vec<String>,
+    pub story: Vec<Text>,
     /// The operations of the witness, in the same order as in `story`.
     pub operations: Vec<OperationId>,
 }
@@ -320,9 +327,10 @@ pub struct LogLine {
     pub cause: EventId,
     /// The node at which the event happened, or `None` for the world itself.
     pub node: Option<NodeId>,
-    /// The kind of event, such as `deliver`, `drop` or `crash`, which is used for colouring and
-    /// filtering.
+    /// The kind of event, such as `deliver`, `drop` or `crash`, for filtering.
     pub kind: String,
+    /// Whether the event is a failure, a fault or a recovery.
+    pub tone: Tone,
     /// A one-line description of the event.
     pub text: String,
 }

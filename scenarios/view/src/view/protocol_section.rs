@@ -6,6 +6,7 @@
 //! to any section by name. `scenarios/session/src/sections/` explains how sections are produced.
 
 use seedbed_sim::{EventId, Instant, NodeId};
+use seedbed_text::Text;
 
 use super::drawings::Drawing;
 use super::{
@@ -84,12 +85,12 @@ pub struct HighlightView {
     /// A short title, such as `stale answer`.
     pub title: &'static str,
     /// A one-line description.
-    pub summary: String,
+    pub summary: Text,
 }
 
 impl HighlightView {
     /// Creates a highlight for the step that ended with `event`.
-    pub fn new(at: Instant, event: EventId, title: &'static str, summary: String) -> Self {
+    pub fn new(at: Instant, event: EventId, title: &'static str, summary: Text) -> Self {
         Self {
             at,
             event,

@@ -79,49 +79,6 @@ pub fn short(span: Span) -> String {
     format!("{whole}{point}{fraction} {unit}")
 }
 
-/// Rewrites the times in a sentence, such as `54608.298 ms` or `3 s`. `replace` gets each time as it
-/// is written and as a span, and returns `None` to keep it. Quoted values stay as they are.
-pub fn replace_times(
-    sentence: &str,
-    mut replace: impl FnMut(&str, Span) -> Option<String>,
-) -> String {
-    let (mut text, mut rest, mut is_quoted) = (String::new(), sentence, false);
-    while let Some(next) = rest.chars().next() {
-        let starts_word = text.is_empty() || text.ends_with([' ', '(']);
-        if starts_word
-            && !is_quoted
-            && let Some((written, span)) = leading_time(rest)
-            && let Some(replacement) = replace(written, span)
-        {
-            text += &replacement;
-            rest = &rest[written.len()..];
-        } else {
-            is_quoted ^= matches!(next, '"' | '`');
-            text.push(next);
-            rest = &rest[next.len_utf8()..];
-        }
-    }
-    text
-}
-
-/// Parses the time at the start of a text, if it has at most three decimals.
-fn leading_time(text: &str) -> Option<(&str, Span)> {
-    let (number, rest) = text.split_once(' ')?;
-    let unit = rest.split(|it: char| !it.is_alphanumeric()).next()?;
-    let unit_nanos = match unit {
-        "ms" => MILLISECOND_NANOS,
-        "s" => SECOND_NANOS,
-        _ => return None,
-    };
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    if !whole.starts_with(|it: char| it.is_ascii_digit()) || fraction.len() > 3 {
-        return None;
-    }
-    let thousandths: u64 = format!("{whole}{fraction:0<3}").parse().ok()?;
-    let span = Span::from_nanos(thousandths.checked_mul(unit_nanos / 1_000)?);
-    Some((&text[..number.len() + 1 + unit.len()], span))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

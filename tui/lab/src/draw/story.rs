@@ -6,6 +6,7 @@ use std::ops::Range;
 use ratatui::layout::Rect;
 use seedbed_explain::lesson::Figures;
 use seedbed_sim::Instant;
+use seedbed_text::Text;
 use seedbed_view::view::{PairView, StopView, Tone, Trend};
 
 use crate::actions::{Action, TimeAction};
@@ -78,7 +79,7 @@ pub(super) fn draw(lab: &Lab, is_announced: bool, area: Rect, canvas: &mut Canva
 }
 
 /// Returns the cause of the incident at which the run stands, unless a change needs the room.
-fn cause(lab: &Lab) -> Option<String> {
+fn cause(lab: &Lab) -> Option<Text> {
     let stop = lab.lesson.stops.get(lab.current_stop()?)?;
     let is_shown =
         stop.at == lab.view.now && !stop.cause.is_empty() && lab.lesson.effects.is_none();

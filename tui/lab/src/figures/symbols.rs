@@ -1,6 +1,6 @@
 //! The symbols that both figures use for nodes and for kinds of messages.
 
-use seedbed_view::view::{MessageKind, NodeState, NodeView, PoolView};
+use seedbed_view::view::{MessageKind, NodeRole, NodeState, NodeView, PoolView};
 
 use super::canvas::{Canvas, Point, width};
 use crate::theme::{Tint, node_state};
@@ -8,11 +8,11 @@ use crate::theme::{Tint, node_state};
 /// Returns a node's glyph, which shows its role while it is up and its state otherwise.
 pub(super) fn node_glyph(node: &NodeView) -> (&'static str, Tint) {
     let (glyph, _, tint) = node_state(node.state);
-    match node.role.as_str() {
+    match node.role {
         _ if node.state != NodeState::Up => (glyph, tint),
-        "leader" | "head" => ("★", tint),
-        "client" => ("◇", Tint::Plain),
-        "service" | "coordinator" => ("■", tint),
+        NodeRole::Leader | NodeRole::Head => ("★", tint),
+        NodeRole::Client => ("◇", Tint::Plain),
+        NodeRole::Service | NodeRole::Coordinator => ("■", tint),
         _ => (glyph, tint),
     }
 }
@@ -21,7 +21,7 @@ pub(super) fn node_glyph(node: &NodeView) -> (&'static str, Tint) {
 pub(super) fn node_word(node: &NodeView) -> (&str, Tint) {
     let (_, word, tint) = node_state(node.state);
     if node.state == NodeState::Up {
-        (&node.role, Tint::Dim)
+        (node.role.name(), Tint::Dim)
     } else {
         (word, tint)
     }

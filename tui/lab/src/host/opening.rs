@@ -5,7 +5,7 @@
 
 use seedbed_session::Session;
 use seedbed_sim::{Fault, Instant};
-use seedbed_view::view::{ClusterView, Flow, NodeState, Window};
+use seedbed_view::view::{ClusterView, Flow, NodeRole, NodeState, Window};
 
 use crate::model::Opening;
 
@@ -31,7 +31,7 @@ pub(super) fn opening(session: &Session) -> Opening {
         }
         // A service's instance is up before it has a version, and a follower before it has a leader.
         let starting = (view.nodes.iter())
-            .filter(|node| node.state == NodeState::Starting || node.doing.starts_with("starting"));
+            .filter(|node| node.state == NodeState::Starting || node.is_unassigned);
         let missing =
             starting.count() + configured_links.saturating_sub(replicating_links(&cluster));
         if missing < missing_min {
@@ -50,7 +50,7 @@ pub(super) fn opening(session: &Session) -> Opening {
     for fault in best.view.faults.iter().filter(|fault| fault.active) {
         if let Fault::Leave { node } = fault.fault {
             let node = &mut best.view.nodes[node.index()];
-            (node.state, node.role) = (NodeState::Up, "joins later".to_owned());
+            (node.state, node.role) = (NodeState::Up, NodeRole::Joining);
         }
     }
     best

@@ -8,7 +8,7 @@ use seedbed_explain::lesson::Topic;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 use seedbed_view::view::{
     ComparisonView, ExpectationView, ExplanationView, FaultView, HighlightView, IncidentView,
-    MainPicture, NodeView, OperationView, SettingView, SweepView, View,
+    MainPicture, NodeRole, NodeView, OperationView, SettingView, SweepView, View,
 };
 
 use super::{Branches, Entry, Goal, Lesson, Moment, Snapshot};
@@ -291,8 +291,11 @@ impl Lab {
     /// Returns whether any replica follows another, so that there are logs and lag to show.
     pub fn has_followers(&self) -> bool {
         let replicas = self.view.nodes.iter().filter(|node| node.is_replica);
-        let is_lone_leader =
-            replicas.count() < 2 && !["replica", "instance"].contains(&&*self.view.nodes[0].role);
+        let is_lone_leader = replicas.count() < 2
+            && !matches!(
+                self.view.nodes[0].role,
+                NodeRole::Replica | NodeRole::Instance
+            );
         !self.view.lag.is_empty() || is_lone_leader
     }
 

@@ -21,7 +21,7 @@ pub(crate) use path::lesson_named;
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
 use ratatui::layout::Rect;
-pub use seedbed_model::file::model::Suggestion;
+use seedbed_model::file::model::Suggestion;
 
 use crate::actions::Context;
 use crate::canvas::Target;

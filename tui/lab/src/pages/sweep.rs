@@ -1,10 +1,9 @@
 //! The page that shows a running sweep of the current branch.
 
-use seedbed_view::view::{GuaranteeCountView, HistogramView, SweepView};
+use seedbed_view::view::{GuaranteeCountView, HistogramView, SweepView, bars};
 
 use super::Document;
 use crate::model::{Command, Lab, Model, Work};
-use crate::panels::bars;
 use crate::text;
 use crate::theme::Tint;
 

@@ -70,7 +70,7 @@ fn write_statements(heading: &str, statements: &[StatementView], document: &mut 
             &digit,
             text,
             Tint::Plain,
-            Command::ShowEvent(event, text.clone()),
+            Command::ShowEvent(event, text.to_string()),
         );
     }
 }

@@ -1,6 +1,4 @@
-//! Bar charts and their axes.
-
-pub use seedbed_view::view::bars::{cell, stacked_cell};
+//! The axes of bar charts.
 
 /// Returns the plot column for a value in `0..=most`.
 pub fn place(value: u64, most: u64, columns: u16) -> u16 {

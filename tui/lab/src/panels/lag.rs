@@ -4,6 +4,7 @@
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_sim::Instant;
+use seedbed_view::view::bars::stacked_cell;
 use seedbed_view::view::{self, LagSeries};
 
 use super::{Panel, PanelId, bars, scroll};
@@ -122,10 +123,9 @@ fn draw_band(
         for (column, value) in values.iter().take(columns).enumerate() {
             spans.push(match value {
                 Some(0) if bottom => Span::styled("·", style(Tint::Dim)),
-                Some(value) => Span::styled(
-                    bars::stacked_cell(*value, most, row, rows),
-                    style(Tint::Accent),
-                ),
+                Some(value) => {
+                    Span::styled(stacked_cell(*value, most, row, rows), style(Tint::Accent))
+                }
                 None if bottom && column < reached => Span::styled("×", style(Tint::Bad)),
                 None => Span::raw(" "),
             });

@@ -53,7 +53,12 @@ const COLUMNS: &[Column<NodeView>] = &[
 pub fn matching(lab: &Lab) -> Vec<usize> {
     let pattern = PanelId::Nodes.pattern(lab);
     let is_match = |it: &&NodeView| {
-        pattern.matches(&[&it.name, &it.role, &it.site, theme::node_state(it.state).1])
+        pattern.matches(&[
+            &it.name,
+            it.role.name(),
+            &it.site,
+            theme::node_state(it.state).1,
+        ])
     };
     lab.view
         .nodes
@@ -87,9 +92,9 @@ fn role(lab: &Lab, node: &NodeView) -> (String, Tint) {
         .iter()
         .any(|it| it.node == node.id && it.is_deposed())
     {
-        (format!("{} {DEPOSED}", node.role), Tint::Bad)
+        (format!("{} {DEPOSED}", node.role.name()), Tint::Bad)
     } else {
-        (node.role.clone(), Tint::Plain)
+        (node.role.name().to_owned(), Tint::Plain)
     }
 }
 

@@ -321,14 +321,17 @@ fn lay_out(section: &ProtocolSection, width: usize, lines_max: usize) -> TableLi
     table.lines(width, lines_max, &text::width)
 }
 
-fn table_lines(model: &Model, table: TableLines) -> Vec<Line<'static>> {
-    let tint = |tone| match tone {
+pub(super) fn tint(tone: Tone) -> Tint {
+    match tone {
         Tone::Quiet => Tint::Dim,
         Tone::Good => Tint::Good,
         Tone::Warning => Tint::Doubtful,
         Tone::Bad => Tint::Bad,
         _ => Tint::Plain,
-    };
+    }
+}
+
+fn table_lines(model: &Model, table: TableLines) -> Vec<Line<'static>> {
     let line = |pieces: Vec<TableCell>| {
         model
             .theme

@@ -30,15 +30,5 @@ const COLUMNS: &[Column<LogLine>] = &[
         EventId::OUTSIDE => ("–".to_owned(), Tint::Dim),
         cause => (cause.to_string(), Tint::Dim),
     }),
-    column("what", "what happened", Rest(46), 0, |_, it| (it.text.clone(), tint(&it.kind))),
+    column("what", "what happened", Rest(46), 0, |_, it| (it.text.clone(), super::sections::tint(it.tone))),
 ];
-
-/// Returns the colour for a kind of event. The line's text conveys the same information.
-fn tint(kind: &str) -> Tint {
-    match kind {
-        "drop" | "crash" | "halt" => Tint::Bad,
-        "fault" | "lift" | "pause" => Tint::Doubtful,
-        "restart" | "boot" | "resume" => Tint::Good,
-        _ => Tint::Plain,
-    }
-}

@@ -34,7 +34,7 @@ fn fact(label: &str, text: &str) -> FactView {
     FactView {
         label: label.to_owned(),
         text: text.to_owned(),
-        is_under_way: false,
+        kind: FactKind::Other,
         rank: 1,
     }
 }

@@ -10,7 +10,11 @@ fn fact(label: &'static str, rank: u8, text: &str) -> FactView {
     FactView {
         label: label.to_owned(),
         text: text.to_owned(),
-        is_under_way: label == "doing" && !text.starts_with("no "),
+        kind: match label {
+            "doing" if text.starts_with("no ") => FactKind::Idle,
+            "doing" => FactKind::Busy,
+            _ => FactKind::Other,
+        },
         rank,
     }
 }

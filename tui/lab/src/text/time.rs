@@ -1,8 +1,8 @@
 //! Formats times for the lab, and parses the times that users type.
 
 use seedbed_sim::{Instant, Span};
-use seedbed_view::view::ticks;
-pub use seedbed_view::view::ticks::short;
+use seedbed_text::{Part, Text};
+use seedbed_view::view::ticks::{self, short};
 
 /// The number of nanoseconds in an hour.
 pub const HOUR_NANOS: u64 = 3_600_000_000_000;
@@ -50,11 +50,16 @@ pub(crate) fn clock(at: Instant) -> String {
     }
 }
 
-/// Rewrites the times in a sentence, such as `54608.298 ms`, as [`short`] does. Quoted values stay as
-/// they are.
-pub(crate) fn with_short_times(sentence: &str) -> String {
-    ticks::replace_times(sentence, |written, span| {
-        Some(short(span)).filter(|it| span > Span::ZERO && it.len() < written.len())
+/// Formats the times of a sentence, such as `54608.298 ms`, as [`short`] does.
+pub(crate) fn with_short_times(sentence: &Text) -> Text {
+    sentence.render(|part, exact| {
+        match part {
+            Part::Millis(time) if time > Span::ZERO => Some(short(time)),
+            // A time below a millisecond is short already.
+            Part::Span(time) if time >= Span::from_millis(1) => Some(short(time)),
+            _ => None,
+        }
+        .filter(|shortened| shortened.len() < exact.len())
     })
 }
 
@@ -127,10 +132,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_in_sentences_are_shortened_but_quoted_values_are_not() {
+    fn times_in_sentences_are_shortened_but_names_are_not() {
+        let (at, took) = (
+            Instant::from_nanos(54_608_298_000),
+            Span::from_millis(3_032),
+        );
         assert_eq!(
-            with_short_times("at 54608.298 ms, \"a 1.500 ms b\" took 3.032 s (12.500 msgs)"),
-            "at 54.6 s, \"a 1.500 ms b\" took 3.03 s (12.500 msgs)"
+            with_short_times(&seedbed_text::text!("at {at}, limit 1.500 ms took {took}")),
+            "at 54.6 s, limit 1.500 ms took 3.03 s"
         );
         let clocks =
             [24_749, 1_507_200, 54_608_298].map(|it| clock(Instant::from_nanos(1_000 * it)));

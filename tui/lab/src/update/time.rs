@@ -154,7 +154,7 @@ pub(super) fn show_incident(model: &mut Model, index: usize) -> Reaction {
     let effects = travel(lab, Goal::Event(incident.event));
     let mut stops = lab.lesson.stops.iter();
     lab.lesson.visited =
-        stops.position(|it| it.event == incident.event && it.caption.ends_with(&incident.summary));
+        stops.position(|it| it.event == incident.event && it.caption.ends_with(&*incident.summary));
     announce_incident(model);
     effects
 }

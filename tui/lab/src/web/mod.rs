@@ -31,7 +31,7 @@ use crate::theme::Theme;
 use crate::update::Input;
 use crate::{canvas, draw, picture};
 
-pub use crate::host::Handover;
+use crate::host::Handover;
 pub use link::Link;
 
 /// The actions that are unavailable in a web page. They include switching themes, because the page

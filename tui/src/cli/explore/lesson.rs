@@ -7,11 +7,12 @@ use clap::Args;
 use seedbed_explain::lesson::{Story, anchors};
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Goal;
-use seedbed_lab::{canvas, draw, text};
+use seedbed_lab::{canvas, draw};
 use seedbed_model::file;
 use seedbed_session::Keep;
 use seedbed_sim::{Instant, Seed};
 use seedbed_text::encoding;
+use seedbed_view::view::ticks;
 
 use crate::cli::arguments::RunArgs;
 use crate::cli::exit::Exit;
@@ -50,7 +51,7 @@ pub(in crate::cli) fn print_lesson(env: &Environment, options: &Options) -> anyh
         for (at, anchor, what) in anchors(variant.scenario(), &run, &Story::of(&run)) {
             let line = format!(
                 "{:>9}  {anchor}  # {what}",
-                text::short(at.since(Instant::ZERO))
+                ticks::short(at.since(Instant::ZERO))
             );
             print(&format!("{}\n", seedbed_text::visible::line(&line)))?;
         }

@@ -19,6 +19,7 @@ use super::Desktop;
 use crate::cli::output::print;
 use seedbed_lab::host::Platform;
 use seedbed_lab::text;
+use seedbed_view::view::ticks;
 
 /// The maximum number of operations to list. For a longer run, only faults, leaders and anomalies
 /// are listed.
@@ -117,7 +118,7 @@ fn print_lesson(topic: &Topic, variant: &Variant, run: &Session) -> anyhow::Resu
     }
     print("\n")?;
     for scene in &script.scenes {
-        let at = text::short(scene.stop.at.since(Instant::ZERO));
+        let at = ticks::short(scene.stop.at.since(Instant::ZERO));
         say(&format!("At {at}: {}", scene.stop.caption))?;
     }
     print("\n")?;

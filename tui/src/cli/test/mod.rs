@@ -25,6 +25,7 @@ use seedbed_programs::{Event, Problem, Record, Records, Tier};
 use seedbed_report::{Report, run_command, shell_word};
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::Seed;
+use seedbed_text::Text;
 use seedbed_text::visible;
 
 pub(super) use arguments::Arguments;
@@ -86,10 +87,12 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
     );
     let path = folder::reserve(&parent)?;
     report.scenario = path.join(SCENARIO_FILE).display().to_string();
-    report.warnings.extend(file.warnings());
+    report
+        .warnings
+        .extend(file.warnings().into_iter().map(Text::from));
     if swept.is_none() {
         let idle = idle_nemeses(&report);
-        report.warnings.extend(idle);
+        report.warnings.extend(idle.into_iter().map(Text::from));
     }
     program::check_repetition(&mut report, &run.record);
     if tier == Tier::Recorded {

@@ -2,6 +2,7 @@
 //! reads.
 
 use seedbed_ordered::SortedMap;
+use seedbed_text::{Text, text};
 
 use crate::checkers::story::{counted, object, quote_or_nothing, tell};
 use crate::checkers::{
@@ -45,7 +46,7 @@ pub(crate) enum Objects {
 
 /// The result of checking `Acts`. It holds either the witnesses found or the reason why the check
 /// was inconclusive, together with the number of states examined.
-pub(crate) type Judged = (Result<Vec<Witness>, String>, u64);
+pub(crate) type Judged = (Result<Vec<Witness>, Text>, u64);
 
 /// Runs a checker on the history's `Acts`, and returns a ruling that accounts for every possible
 /// source of the ambiguous reads.
@@ -114,15 +115,15 @@ fn all_choices(history: &History, ambiguous: &[OperationId], proofs: &[Witness])
         .collect();
     operations.sort_unstable();
     operations.dedup();
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    story.push(format!(
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
+    story.push(text!(
         "Some reads could have seen several updates, and no choice is legal. For example: {}",
-        last.story.last().map_or("", String::as_str)
+        last.story.last().cloned().unwrap_or_default()
     ));
     Witness::new(history, operations, last.at, last.summary.clone(), story)
 }
 
-fn gather<'a>(question: &'a Question<'a>, objects: Objects) -> Result<Gathered<'a>, String> {
+fn gather<'a>(question: &'a Question<'a>, objects: Objects) -> Result<Gathered<'a>, Text> {
     let history = question.history;
     let updates = Updates::of(history);
     let mut gathered = Gathered {
@@ -134,7 +135,7 @@ fn gather<'a>(question: &'a Question<'a>, objects: Objects) -> Result<Gathered<'
     };
     let appends = Appends::of(history);
     if let Some(reason) = appends.unclear() {
-        return Err(reason.to_owned());
+        return Err(reason.into());
     }
     for operation in history.operations() {
         match &operation.function {
@@ -156,7 +157,7 @@ fn gather<'a>(question: &'a Question<'a>, objects: Objects) -> Result<Gathered<'
             | Function::CompareAndSet { .. } => {}
             Function::Append(_) if objects == Objects::RegistersAndLists => {}
             other => {
-                return Err(format!(
+                return Err(text!(
                     "{} is not a register operation, and this guarantee is defined for registers",
                     other.name()
                 ));
@@ -248,7 +249,7 @@ impl Gathered<'_> {
         appends: &Appends<'_>,
         operation: &Operation,
         value: Option<&Value>,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, Text> {
         let setting = self.question.setting;
         let is_given = setting.initial_state == InitialState::Given;
         let initial = setting.initial.as_ref().filter(|_| is_given);
@@ -257,7 +258,7 @@ impl Gathered<'_> {
             return Ok(false);
         };
         if initial.is_some_and(|value| !is_empty(value)) {
-            return Err("keys that are appended to have an initial value".to_owned());
+            return Err("keys that are appended to have an initial value".into());
         }
         if value.is_none() && self.question.setting.null_read == NullRead::Any {
             return Ok(true);
@@ -267,7 +268,7 @@ impl Gathered<'_> {
                 self.lists.insert(operation.id, elements);
             }
             Found::Nobody if !is_given => {
-                return Err("the initial values of the appended keys are unknown".to_owned());
+                return Err("the initial values of the appended keys are unknown".into());
             }
             Found::Nobody => {
                 self.candidates.insert(operation.id, Vec::new());
@@ -277,14 +278,14 @@ impl Gathered<'_> {
         Ok(true)
     }
 
-    fn why_ambiguous(&self, then: &str) -> String {
+    fn why_ambiguous(&self, then: &str) -> Text {
         let id = self.ambiguous[0];
         let operation = self.question.history.operation(id);
         let read = match &operation.function {
             Function::CompareAndSet { expected, .. } => expected.as_ref(),
             _ => operation.returned(),
         };
-        format!(
+        text!(
             "a read of {} that returned {} could have seen several updates ({} in all), and {then}",
             object(operation),
             quote_or_nothing(read),

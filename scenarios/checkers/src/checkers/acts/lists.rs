@@ -6,6 +6,7 @@
 //! boundaries between them must be unambiguous.
 
 use seedbed_ordered::SortedMap;
+use seedbed_text::{Text, text};
 
 use crate::checkers::story::{abbreviate, object, shorten};
 use crate::history::{Function, History, KeyId, OperationId, Value};
@@ -17,7 +18,7 @@ pub(super) enum Found {
     /// The read observed an element that was never appended, or the same element twice.
     Nobody,
     /// The appends cannot be determined, for the given reason.
-    Unclear(String),
+    Unclear(Text),
 }
 
 /// The appends that may have taken effect, by key and element.
@@ -26,7 +27,7 @@ pub(super) struct Appends<'a> {
     by_key: SortedMap<KeyId, SortedMap<&'a Value, OperationId>>,
     /// A description of the first append that cannot be distinguished from another append or from a
     /// write.
-    unclear: Option<String>,
+    unclear: Option<Text>,
 }
 
 impl<'a> Appends<'a> {
@@ -39,7 +40,7 @@ impl<'a> Appends<'a> {
             let key = history.key_id(operation.id);
             let of_key = appends.by_key.entry(key).or_default();
             if of_key.insert(element, operation.id).is_some() {
-                let reason = format!(
+                let reason = text!(
                     "{} is appended to {} twice, so a read does not identify its append",
                     abbreviate(element),
                     object(operation)
@@ -61,7 +62,7 @@ impl<'a> Appends<'a> {
             is_other && self.by_key.contains_key(&history.key_id(operation.id))
         });
         if let Some(operation) = other {
-            let reason = format!(
+            let reason = text!(
                 "{} is both appended to and changed by a {}",
                 object(operation),
                 operation.function.name()
@@ -118,7 +119,7 @@ fn in_text(elements: &SortedMap<&Value, OperationId>, text: &str) -> Found {
                 rest = &rest[element.len()..];
             }
             (Some(_), Some(_)) => {
-                let reason = format!("it is unclear which appends {:?} is made of", shorten(text));
+                let reason = text!("it is unclear which appends {:?} is made of", shorten(text));
                 return Found::Unclear(reason);
             }
         }

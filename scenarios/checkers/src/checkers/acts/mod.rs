@@ -26,6 +26,8 @@ mod graph;
 mod initial;
 mod lists;
 
+use seedbed_text::{Text, text};
+
 pub(super) use clocks::Clocks;
 pub(super) use gather::{Judged, Objects, settle};
 pub(super) use graph::{Graph, Step, Why, acts_on, shortened};
@@ -139,19 +141,19 @@ impl Act {
 
 /// Describes an operation for a violation report, as in `the write of x = 1`, `the delete of x` or
 /// `the read of x = 1`.
-pub(crate) fn describe(history: &History, act: &Act) -> String {
+pub(crate) fn describe(history: &History, act: &Act) -> Text {
     let operation = history.operation(act.operation);
     let key = object(operation);
     let (noun, value) = match (&operation.function, act.role) {
-        (Function::Delete, _) => return format!("the delete of {key}"),
-        (Function::Append(part), _) => return format!("the append of {} to {key}", quote(part)),
+        (Function::Delete, _) => return text!("the delete of {key}"),
+        (Function::Append(part), _) => return text!("the append of {} to {key}", quote(part)),
         (Function::CompareAndSet { expected, .. }, Role::Read(_)) => ("read", expected.as_ref()),
         (_, Role::Read(_)) => ("read", operation.returned()),
         (_, Role::Write) => ("write", operation.written()),
     };
     match value {
-        None => format!("the {noun} that found nothing in {key}"),
-        Some(value) if operation.key.is_empty() => format!("the {noun} of {}", quote(value)),
-        Some(value) => format!("the {noun} of {key} = {}", quote(value)),
+        None => text!("the {noun} that found nothing in {key}"),
+        Some(value) if operation.key.is_empty() => text!("the {noun} of {}", quote(value)),
+        Some(value) => text!("the {noun} of {key} = {}", quote(value)),
     }
 }

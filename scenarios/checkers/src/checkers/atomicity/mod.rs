@@ -11,9 +11,10 @@
 //! of it took effect. [`audit`] also uses the replicas' records of their commits, which do.
 
 use seedbed_ordered::{SortedMap, SortedSet};
+use seedbed_text::{Text, text};
 
 use super::isolation::{Access, introduce, transaction_name, untagged};
-use super::story::{abbreviate, clock, shorten};
+use super::story::{abbreviate, shorten};
 use super::{
     CatalogEntry, IncidentKind, JudgeKind, Question, ReplicaContents, Ruling, Unsupported, Witness,
 };
@@ -60,10 +61,7 @@ fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 ///
 /// # Errors
 /// Returns the reason, as a clause, if the history or the final contents cannot be checked.
-pub fn audit(
-    question: &Question<'_>,
-    records: CommitRecords<'_>,
-) -> Result<(Ruling, Loss), String> {
+pub fn audit(question: &Question<'_>, records: CommitRecords<'_>) -> Result<(Ruling, Loss), Text> {
     let (history, state) = (question.history, question.contents()?);
     let writes = writes_by_key(history)
         .ok_or("the history does not identify the writes of its transactions")?;
@@ -71,7 +69,7 @@ pub fn audit(
     for (key, writes) in &writes {
         for (index, replica) in state.replicas_of(key).enumerate() {
             let Some(tag) = replica.get(key).map_or(Some(0), |it| untagged(it).1) else {
-                return Err("the final contents do not identify their writes".to_owned());
+                return Err("the final contents do not identify their writes".into());
             };
             finals.push(FinalValue {
                 key,
@@ -166,19 +164,19 @@ impl FinalValue<'_> {
         }
     }
 
-    fn describe(&self, history: &History) -> String {
+    fn describe(&self, history: &History) -> Text {
         let value = self.replica.get(self.key).map(|it| untagged(it).0);
         let origin = match self.source {
-            Some(write) => format!(
+            Some(write) => text!(
                 "as written by {}",
                 transaction_name(history, write.transaction)
             ),
-            None => "as at the start".to_owned(),
+            None => "as at the start".into(),
         };
         let (replica, key) = (shorten(&self.replica.name), shorten(self.key));
         match value.filter(|it| **it != Value::Null) {
-            Some(value) => format!("{replica} holds {key} = {}, {origin}", abbreviate(value)),
-            None => format!("{replica} has no {key}, {origin}"),
+            Some(value) => text!("{replica} holds {key} = {}, {origin}", abbreviate(value)),
+            None => text!("{replica} has no {key}, {origin}"),
         }
     }
 }
@@ -195,28 +193,28 @@ fn witness(
     let is_fail = history.operation(id).is_fail();
     let present = present.filter(|_| !is_fail);
     let summary = match present {
-        _ if is_fail => format!("{name} failed, but its write of {key} took effect"),
-        Some(other) => format!(
+        _ if is_fail => text!("{name} failed, but its write of {key} took effect"),
+        Some(other) => text!(
             "{name} wrote {}, but its write of {key} is missing",
             shorten(other.key)
         ),
-        None => format!("{name} committed, but its write of {key} is missing"),
+        None => text!("{name} committed, but its write of {key} is missing"),
     };
     let mut story = vec![introduce(history, id)];
     let values = present.into_iter().chain([wrong]);
-    story.extend(values.map(|it| format!("{}  {}", clock(at), it.describe(history))));
+    story.extend(values.map(|it| text!("{}  {}", Text::date(at), it.describe(history))));
     if let Some(later) = wrong
         .source
         .filter(|it| !is_fail && history.surely_before(id, it.transaction))
     {
         let later = transaction_name(history, later.transaction);
-        story.push(format!(
+        story.push(text!(
             "The write of {key} was already missing when {later} wrote that key."
         ));
     }
     story.push(
         "A transaction must take effect wholly or not at all, in agreement with its outcome."
-            .to_owned(),
+            .into(),
     );
     Witness::new(history, vec![id], at, summary, story)
 }

@@ -11,6 +11,8 @@
 //! update. If a read is so far behind that this would be too expensive, the checker reports nothing
 //! until the end of the run, when the offline checker reports it anyway.
 
+use seedbed_text::Text;
+
 use crate::checkers::{OnlineChecker, Terms, Unclear, Witness, repeated};
 use crate::history::pages::Pages;
 use crate::history::{
@@ -43,7 +45,7 @@ pub(crate) fn live(terms: &Terms) -> Option<Box<dyn OnlineChecker>> {
 struct Live {
     terms: Terms,
     /// The reason why no result can be given until the end of the run.
-    unclear: Option<String>,
+    unclear: Option<Text>,
     /// Whether the staleness of any read has been measured.
     has_measured: bool,
     /// Whether any read has exceeded the bound.
@@ -104,7 +106,7 @@ impl OnlineChecker for Live {
     fn unclear(&self, _: &History) -> Option<Unclear> {
         match &self.unclear {
             Some(reason) => Some(Unclear::Altogether(reason.clone())),
-            None if !self.has_measured => Some(Unclear::WhetherItHolds(NO_READS.to_owned())),
+            None if !self.has_measured => Some(Unclear::WhetherItHolds(NO_READS.into())),
             None => None,
         }
     }
@@ -121,7 +123,7 @@ impl Live {
             Function::Read => return,
             Function::Write(_) | Function::CompareAndSet { .. } | Function::Delete => {}
             _ => {
-                self.unclear = Some(NO_WHOLE_VALUES.to_owned());
+                self.unclear = Some(NO_WHOLE_VALUES.into());
                 return;
             }
         }
@@ -183,7 +185,7 @@ impl Live {
         };
         self.has_measured = true;
         let Some(behind) = self.behind(history, read, after) else {
-            self.unclear = Some("a read is very far behind; it is checked at the end".to_owned());
+            self.unclear = Some("a read is very far behind; it is checked at the end".into());
             return;
         };
         if is_too_far(&self.terms, &behind) {

@@ -21,6 +21,7 @@
 pub(super) mod live;
 
 use seedbed_sim::Span;
+use seedbed_text::{Text, text};
 
 use crate::history::{History, HistoryEvent, OperationId};
 use crate::measures::{Behind, each_read};
@@ -63,7 +64,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     if measured.is_none() {
         let reason = match history.first_repeated_write() {
             Some(write) => super::repeated(history, write),
-            None => NO_WHOLE_VALUES.to_owned(),
+            None => NO_WHOLE_VALUES.into(),
         };
         return Ok(Ruling::undecided(reason));
     }
@@ -71,7 +72,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         return Ok(Ruling::undecided(NO_READS));
     }
     if terms.versions.is_none() && terms.time.is_none() {
-        return Ok(Ruling::undecided(format!(
+        return Ok(Ruling::undecided(text!(
             "no bound was given; at worst, reads were {}",
             in_words(versions, time)
         )));
@@ -85,9 +86,9 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 }
 
 /// Describes how stale a read is, as in `2 versions and 3 ms behind`.
-fn in_words(versions: u64, time: Span) -> String {
+fn in_words(versions: u64, time: Span) -> Text {
     let many = if versions == 1 { "" } else { "s" };
-    format!("{versions} version{many} and {time} behind")
+    text!("{versions} version{many} and {time} behind")
 }
 
 /// Returns the read that proves an update took effect before a later operation began. Returns
@@ -116,28 +117,28 @@ fn stale(history: &History, asked: &Terms, behind: &Behind) -> Witness {
     operations.extend(proving_read(history, newer, behind.read));
     operations.sort_unstable();
     operations.push(behind.read);
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     let bound = match (asked.versions, asked.time) {
         (Some(most), _) if behind.versions > most => {
             let many = if most == 1 { "" } else { "s" };
-            format!("{most} version{many}")
+            text!("{most} version{many}")
         }
-        (_, most) => most.unwrap_or_default().to_string(),
+        (_, most) => most.unwrap_or_default().to_string().into(),
     };
     let more = match behind.versions {
-        1 => String::new(),
-        count => format!(", the first of {count} that the read missed,"),
+        1 => Text::new(),
+        count => text!(", the first of {count} that the read missed,"),
     };
     let effective = read
         .invoked_at
         .as_nanos()
         .saturating_sub(behind.time.as_nanos());
-    story.push(format!(
+    story.push(text!(
         "{}{more} had taken effect {} before the read began; the limit is {bound}: bounded-staleness is violated.",
-        super::story::capital(&quote_update(update)),
+        quote_update(update).capital(),
         between(seedbed_sim::Instant::from_nanos(effective), read.invoked_at),
     ));
-    let summary = format!(
+    let summary = text!(
         "{} read {} and got {}, missing {}: {}",
         user(read),
         object(read),

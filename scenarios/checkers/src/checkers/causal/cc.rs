@@ -1,6 +1,8 @@
 //! **`cc`, causal consistency**, requires that an operation that sees an effect also sees its
 //! causes. See the [parent module](super).
 
+use seedbed_text::text;
+
 use crate::checkers::{Question, Ruling, Unsupported, Witness};
 use crate::history::History;
 
@@ -37,7 +39,7 @@ pub(super) fn bad_reads(order: &CausalOrder<'_>, guarantee: &str) -> Vec<Witness
         match act.role {
             Role::Read(Source::Initial) => {
                 if let Some(write) = known.next() {
-                    let why = format!(
+                    let why = text!(
                         "the read causally depends on {}, but returned the initial value",
                         describe(history, &acts.all[write]),
                     );
@@ -52,7 +54,7 @@ pub(super) fn bad_reads(order: &CausalOrder<'_>, guarantee: &str) -> Vec<Witness
             Role::Read(Source::Write(older)) => {
                 let newer = known.find(|&it| it != older && order.has_behind(it, older));
                 if let Some(newer) = newer {
-                    let why = format!(
+                    let why = text!(
                         "the read causally depends on {}, which overwrote the value that it returned",
                         describe(history, &acts.all[newer]),
                     );

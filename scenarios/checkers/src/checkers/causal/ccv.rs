@@ -50,7 +50,7 @@ fn judge(history: &History, acts: &Acts, budget_states: u64, bytes: u64) -> Judg
             }
         }
         if states > budget_states {
-            return (Err("the budget of states ran out".to_owned()), states);
+            return (Err("the budget of states ran out".into()), states);
         }
     }
     match graph.order() {

@@ -4,6 +4,7 @@
 //! module](super).
 
 use seedbed_ordered::SortSlice;
+use seedbed_text::Text;
 
 use crate::checkers::{Budget, Question, Ruling, Unsupported, Witness};
 use crate::history::History;
@@ -63,7 +64,7 @@ fn judge_sessions(
     base: Base,
     budget: Budget,
     spent: &mut u64,
-) -> Result<Vec<Witness>, String> {
+) -> Result<Vec<Witness>, Text> {
     let guarantee = match base {
         Base::Causal => GUARANTEE,
         Base::Sessions => PRAM,

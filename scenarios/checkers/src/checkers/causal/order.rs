@@ -1,9 +1,10 @@
 //! The causal order of operations, and the witnesses for its bad patterns.
 
 use seedbed_ordered::{SortSlice, SortedSet};
+use seedbed_text::{Text, text};
 
 use crate::checkers::Witness;
-use crate::checkers::story::{capital, tell, user};
+use crate::checkers::story::{tell, user};
 use crate::checkers::unwritten::{sibling_writes, siblings_reason};
 use crate::history::{History, OperationId};
 
@@ -25,7 +26,7 @@ pub(crate) enum NoOrder {
     /// The history has a bad pattern, either a value out of thin air or a cycle.
     Violated(Box<Witness>),
     /// The clocks would exceed the memory budget.
-    TooBig(String),
+    TooBig(Text),
 }
 
 impl<'a> CausalOrder<'a> {
@@ -39,7 +40,8 @@ impl<'a> CausalOrder<'a> {
         if let Some(witness) = thin_air_read(history, acts, guarantee) {
             return Err(NoOrder::Violated(Box::new(witness)));
         }
-        let mut clocks = Clocks::new(acts, bytes).map_err(NoOrder::TooBig)?;
+        let mut clocks =
+            Clocks::new(acts, bytes).map_err(|reason| NoOrder::TooBig(reason.into()))?;
         if acts.before_in_order() {
             for act in 0..acts.all.len() {
                 for earlier in acts.before(act) {
@@ -97,8 +99,8 @@ pub(crate) fn thin_air_read(history: &History, acts: &Acts, guarantee: &str) -> 
     let read = (0..acts.all.len()).find(is_thin)?;
     let act = &acts.all[read];
     let why = match sibling_writes(history, history.operation(act.operation)).len() {
-        0 | 1 => format!("{} matches no successful write", describe(history, act)),
-        count => format!(
+        0 | 1 => text!("{} matches no successful write", describe(history, act)),
+        count => text!(
             "{} is not legal, because {}",
             describe(history, act),
             siblings_reason(count)
@@ -113,7 +115,7 @@ pub(crate) fn pattern_witness(
     history: &History,
     acts: &Acts,
     shown: &[ActId],
-    why: &str,
+    why: &Text,
     guarantee: &str,
 ) -> Witness {
     let culprit = acts.all[*shown.last().expect("a pattern has acts")].operation;
@@ -123,8 +125,8 @@ pub(crate) fn pattern_witness(
         .filter(|&id| id != culprit)
         .collect();
     let operations: Vec<OperationId> = others.into_iter().chain([culprit]).collect();
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    story.push(format!("{}: {guarantee} is violated.", capital(why)));
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
+    story.push(text!("{}: {guarantee} is violated.", why.capital()));
     let reader = history.operation(culprit);
     let at = reader
         .completed
@@ -148,12 +150,12 @@ pub(crate) fn cycle_witness(
         let id = acts.all[act].operation;
         (acts.all[act].is_read(), history.completed(id), id)
     });
-    let mut steps: Vec<String> = Vec::new();
+    let mut steps: Vec<Text> = Vec::new();
     for (index, &(act, why)) in cycle.iter().enumerate() {
         let (later, _) = cycle[(index + 1) % cycle.len()];
         steps.push(tell_step(history, acts, act, later, why));
     }
-    let why = format!("{pattern}: {}", steps.join("; "));
+    let why = text!("{pattern}: {}", Text::join(&steps, "; "));
     pattern_witness(history, acts, &shown, &why, guarantee)
 }
 
@@ -170,15 +172,15 @@ pub(crate) fn links(acts: &Acts, from: ActId, to: ActId) -> Vec<ActId> {
     links.map(|index| way[index].0).collect()
 }
 
-fn tell_step(history: &History, acts: &Acts, earlier: ActId, later: ActId, why: Why) -> String {
+fn tell_step(history: &History, acts: &Acts, earlier: ActId, later: ActId, why: Why) -> Text {
     let [one, other] = [earlier, later].map(|act| describe(history, &acts.all[act]));
     match why {
-        Why::Session => format!("{one} comes before {other} in their session"),
-        Why::Read => format!("{one} comes before {other}, which found its value"),
-        Why::Knot => format!("{one} comes before {other}"),
+        Why::Session => text!("{one} comes before {other} in their session"),
+        Why::Read => text!("{one} comes before {other}, which found its value"),
+        Why::Knot => text!("{one} comes before {other}"),
         Why::Known(read) => {
             let user = user(history.operation(acts.all[read].operation));
-            format!(
+            text!(
                 "{one} comes before {other}, since {user} had seen the first and then read the second"
             )
         }

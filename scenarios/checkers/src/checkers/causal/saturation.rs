@@ -7,6 +7,8 @@
 //! are examined again. This repeats until the reads add nothing or a write would have to precede
 //! itself.
 
+use seedbed_text::{Text, text};
+
 use crate::checkers::acts::{
     ActId, Acts, Clocks, Graph, Role, Source, Why, acts_on, describe, shortened,
 };
@@ -55,7 +57,7 @@ impl<'a> Saturation<'a> {
         base: Base,
         last: ActId,
         budget: Budget,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, Text> {
         // Find the session's earlier operations. Only the session's own operations matter here, and
         // there are few of them.
         let mut is_before = vec![false; last + 1];
@@ -84,12 +86,12 @@ impl<'a> Saturation<'a> {
         &mut self,
         guarantee: &str,
         spent: &mut u64,
-    ) -> Result<Option<Witness>, String> {
+    ) -> Result<Option<Witness>, Text> {
         loop {
             while self.sweep() {
                 *spent += self.acts.all.len() as u64;
                 if *spent > self.budget.states {
-                    return Err("the budget of states ran out".to_owned());
+                    return Err("the budget of states ran out".into());
                 }
             }
             *spent += self.acts.all.len() as u64;
@@ -186,7 +188,7 @@ impl<'a> Saturation<'a> {
     /// Builds the witness of the pattern *WriteHBInitRead*.
     fn tell_initial(&self, write: ActId, read: ActId, guarantee: &str) -> Witness {
         let (history, acts) = (self.history, self.acts);
-        let why = format!(
+        let why = text!(
             "the session's reads put {} before the read that returned its initial value",
             describe(history, &acts.all[write]),
         );

@@ -17,10 +17,11 @@
 //! concurrent pairs) time.
 
 use seedbed_ordered::{SortSlice, SortedSet};
+use seedbed_text::{Text, text};
 
 use crate::history::{History, OperationId, Place};
 
-use super::super::story::{capital, noun, object, quote_update, tell, user};
+use super::super::story::{noun, object, quote_update, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::objects::{Kind, Observation, ObservedBy, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -126,7 +127,7 @@ fn discarded(
     let (update, winner) = (history.operation(lost), history.operation(kept));
     let mut operations = vec![lost, kept];
     operations.sort_unstable();
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     let at = match look.eye {
         ObservedBy::Read(read) => {
             story.push(tell(history, read));
@@ -139,12 +140,12 @@ fn discarded(
             question.at
         }
     };
-    story.push(format!(
+    story.push(text!(
         "{} and {} were concurrent and both acknowledged, but the first was dropped before any client saw it: no-discarded-conflict is violated.",
-        capital(&quote_update(update)),
+        quote_update(update).capital(),
         quote_update(winner)
     ));
-    let summary = format!(
+    let summary = text!(
         "{}'s acknowledged {} of {} was silently discarded in favour of {}'s concurrent update",
         user(update),
         noun(update),

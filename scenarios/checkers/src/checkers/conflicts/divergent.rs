@@ -12,6 +12,8 @@
 //! A replica that has all updates but resolved them differently also violates this guarantee. A
 //! history without concurrent updates gets no verdict. The check takes O(n + replicas × keys) time.
 
+use seedbed_text::{Text, text};
+
 use crate::history::{History, KeyId, Operation, OperationId, Value};
 
 use super::super::holding::Holding;
@@ -55,7 +57,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     }
     if !conflicts {
         let reason = if kinds.contains(&Kind::Whole) {
-            "no key was updated concurrently".to_owned()
+            "no key was updated concurrently".into()
         } else {
             nothing_to_judge(history, &kinds, "how a handler resolved a conflict")
         };
@@ -111,14 +113,13 @@ fn told(
     operations.extend([first, second]);
     operations.sort_unstable();
     operations.dedup();
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     story.extend(held.iter().map(|it| it.line(question.at)));
     story.push(
         "The updates were concurrent, replication has settled, and no replica is behind, so the replicas resolved the same \
-         conflict differently: no-divergent-handler is violated."
-            .to_owned(),
+         conflict differently: no-divergent-handler is violated.".into(),
     );
-    let summary = format!(
+    let summary = text!(
         "{} resolved the same updates of {} differently from {}",
         held[0].replicas(),
         held[0].key_name(),

@@ -15,6 +15,7 @@
 //! checked. The check takes O(observations × elements) time.
 
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
+use seedbed_text::{Text, text};
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -87,7 +88,7 @@ impl Key<'_> {
         brought
     }
 
-    fn elements(&self, witnesses: &mut Vec<Witness>) -> Result<(), String> {
+    fn elements(&self, witnesses: &mut Vec<Witness>) -> Result<(), Text> {
         let brought = self.brought();
         let known: SortedSet<&Value> = brought.keys().copied().collect();
         let mut told: SortedSet<Value> = SortedSet::new();
@@ -107,16 +108,16 @@ impl Key<'_> {
                 if by.is_empty() || times <= allowed || told.contains(&element) {
                     continue;
                 }
-                let reason = format!(
+                let reason = text!(
                     "{} appears {}, but {}: no-duplicated-effect is violated.",
                     quote(&element),
                     so_often(times),
                     match self.kind {
-                        Kind::Set => "a set holds an element once".to_owned(),
-                        _ => format!("was appended {}", so_often(allowed)),
+                        Kind::Set => "a set holds an element once".into(),
+                        _ => text!("was appended {}", so_often(allowed)),
                     }
                 );
-                let summary = format!("{} appears {}", quote(&element), so_often(times));
+                let summary = text!("{} appears {}", quote(&element), so_often(times));
                 witnesses.push(self.told(by, look, &summary, reason));
                 told.insert(element);
             }
@@ -124,7 +125,7 @@ impl Key<'_> {
         Ok(())
     }
 
-    fn counter(&self, witnesses: &mut Vec<Witness>) -> Result<(), String> {
+    fn counter(&self, witnesses: &mut Vec<Witness>) -> Result<(), Text> {
         let initial = &Sum::new(self.question, &[])?.possible;
         // Compare each observation with the additions that may have happened by then. Both are
         // ordered by position in the history.
@@ -149,7 +150,7 @@ impl Key<'_> {
             };
             let held = value
                 .as_int()
-                .ok_or_else(|| format!("{value} is not a number"))?;
+                .ok_or_else(|| text!("{value} is not a number"))?;
             let began =
                 additions.partition_point(|(it, _)| self.history().invoked(*it) < look.ended);
             let (possible, held) = (sums[began], i128::from(held));
@@ -167,12 +168,12 @@ impl Key<'_> {
                 ObservedBy::Read(_) => " before the read ended",
                 ObservedBy::End(_) => "",
             };
-            let reason = format!(
+            let reason = text!(
                 "Clients requested {}{by_then}, for a total of {possible}, but the value is {held}, so some took effect more than \
                  once: no-duplicated-effect is violated.",
                 counted(began, "addition")
             );
-            let summary = format!("the value is {held}, but the additions total only {possible}");
+            let summary = text!("the value is {held}, but the additions total only {possible}");
             let mut witness = self.told(&by, look, &summary, reason);
             let last = witness.story.len() - 1;
             witness
@@ -183,7 +184,7 @@ impl Key<'_> {
         Ok(())
     }
 
-    fn queue(&self, witnesses: &mut Vec<Witness>) -> Result<(), String> {
+    fn queue(&self, witnesses: &mut Vec<Witness>) -> Result<(), Text> {
         let brought = self.brought();
         let known: SortedSet<&Value> = brought.keys().copied().collect();
         let mut taken: SortedMap<&Value, Vec<OperationId>> = SortedMap::new();
@@ -199,17 +200,17 @@ impl Key<'_> {
                 continue;
             }
             let operations: Vec<OperationId> = by.iter().chain(taken.iter()).copied().collect();
-            let mut story: Vec<String> = operations
+            let mut story: Vec<Text> = operations
                 .iter()
                 .map(|&id| tell(self.history(), id))
                 .collect();
-            story.push(format!(
+            story.push(text!(
                 "{} was enqueued {}, and dequeued {}: no-duplicated-effect is violated.",
                 quote(element),
                 so_often(by.len() as u64),
                 so_often(taken.len() as u64)
             ));
-            let summary = format!(
+            let summary = text!(
                 "{} was handed out again, to {}",
                 quote(element),
                 user(dequeue)
@@ -226,13 +227,13 @@ impl Key<'_> {
                 }
                 let dequeues = taken.get(&element).into_iter().flatten();
                 let operations: Vec<OperationId> = by.iter().chain(dequeues).copied().collect();
-                let reason = format!(
+                let reason = text!(
                     "{} was enqueued {}, dequeued {}, and is still queued: no-duplicated-effect is violated.",
                     quote(&element),
                     so_often(by.len() as u64),
                     so_often(before)
                 );
-                let summary = format!("{} is queued again", quote(&element));
+                let summary = text!("{} is queued again", quote(&element));
                 witnesses.push(self.told(&operations, look, &summary, reason));
             }
         }
@@ -243,41 +244,41 @@ impl Key<'_> {
         &self,
         by: &[OperationId],
         look: &Observation<'_>,
-        what: &str,
-        reason: String,
+        what: &Text,
+        reason: Text,
     ) -> Witness {
         let (history, at) = (self.history(), self.question.at);
         let mut operations = by.to_vec();
-        let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+        let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
         let (at, who) = match look.eye {
             ObservedBy::Read(read) => {
                 story.push(tell(history, read));
                 operations.push(read);
                 let reader = history.operation(read);
                 let at = reader.completed.as_ref().map_or(at, |it| it.at);
-                (at, format!("{} read {}", user(reader), object(reader)))
+                (at, text!("{} read {}", user(reader), object(reader)))
             }
             ObservedBy::End(holding) => {
                 story.push(holding.line(at));
                 (
                     at,
-                    format!("{} {}", holding.replicas_hold(), holding.key_name()),
+                    text!("{} {}", holding.replicas_hold(), holding.key_name()),
                 )
             }
         };
         story.push(reason);
-        Witness::new(history, operations, at, format!("{who}: {what}"), story)
+        Witness::new(history, operations, at, text!("{who}: {what}"), story)
     }
 }
 
 /// The maximum number of additions listed in a witness.
 const REPORTED_MAX: usize = 6;
 
-fn so_often(times: u64) -> String {
+fn so_often(times: u64) -> Text {
     match times {
-        0 => "never".to_owned(),
-        1 => "once".to_owned(),
-        2 => "twice".to_owned(),
-        n => format!("{n} times"),
+        0 => "never".into(),
+        1 => "once".into(),
+        2 => "twice".into(),
+        n => text!("{n} times"),
     }
 }

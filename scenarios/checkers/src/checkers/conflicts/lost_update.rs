@@ -22,13 +22,14 @@
 //! length.
 
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
+use seedbed_text::{Text, text};
 
 use crate::history::{
     Function, History, KeyId, Operation, OperationId, Place, SessionId, Source, Value,
 };
 
 use super::super::holding::Holding;
-use super::super::story::{capital, object, omitted, quote, quote_update, tell, user};
+use super::super::story::{object, omitted, quote, quote_update, tell, user};
 use super::super::{InitialState, NullRead, Question, Ruling, Unsupported, Witness};
 use super::objects::{Kind, Observation, elements, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -87,7 +88,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     }
     if !judged {
         let reason = if kinds.contains(&Kind::Whole) {
-            "no client wrote a key after reading it".to_owned()
+            "no client wrote a key after reading it".into()
         } else {
             nothing_to_judge(history, &kinds, "read-modify-writes")
         };
@@ -282,18 +283,18 @@ pub(super) fn from_one_version(one: ReadModifyWrite, other: ReadModifyWrite) -> 
 
 fn same_base(history: &History, one: ReadModifyWrite, other: ReadModifyWrite) -> Witness {
     let base = match one.base {
-        Base::Beginning => "the initial value".to_owned(),
+        Base::Beginning => "the initial value".into(),
         Base::Write(write) => quote_update(history.operation(write)),
     };
     let (first, second) = (
         history.operation(one.update),
         history.operation(other.update),
     );
-    let reason = format!(
+    let reason = text!(
         "Both updates were made from the same version ({base}) and both were acknowledged, so one has overwritten the \
          other without having seen it: no-lost-update is violated."
     );
-    let summary = format!(
+    let summary = text!(
         "{} and {} both updated {} from the same version, and one update is lost",
         user(first),
         user(second),
@@ -305,12 +306,12 @@ fn same_base(history: &History, one: ReadModifyWrite, other: ReadModifyWrite) ->
 
 fn overwritten(history: &History, lost: OperationId, by: ReadModifyWrite) -> Witness {
     let (update, writer) = (history.operation(lost), history.operation(by.update));
-    let reason = format!(
+    let reason = text!(
         "{} came between {} and the version it was based on, so it was overwritten unseen: no-lost-update is violated.",
-        capital(&quote_update(update)),
+        quote_update(update).capital(),
         quote_update(writer),
     );
-    let summary = format!(
+    let summary = text!(
         "{} overwrote {}'s update of {} without having seen it",
         user(writer),
         user(update),
@@ -332,10 +333,10 @@ fn told(
     history: &History,
     operations: Vec<OperationId>,
     culprit: OperationId,
-    summary: String,
-    reason: String,
+    summary: Text,
+    reason: Text,
 ) -> Witness {
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     story.push(reason);
     let ended = history.operation(culprit).completed.as_ref();
     let at = ended.expect("it was acknowledged").at;
@@ -347,7 +348,7 @@ fn of_list(
     question: &Question<'_>,
     appends: &[&Operation],
     witnesses: &mut Vec<Witness>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let history = question.history;
     let known = appends.iter().filter_map(|it| appended(it)).collect();
     let state = question.contents()?;
@@ -372,12 +373,12 @@ fn of_list(
             };
             let mut story = vec![tell(history, lost.id), tell(history, other)];
             story.push(holding.line(question.at));
-            story.push(format!(
+            story.push(text!(
                 "{} was acknowledged but is missing, although {} is present: no-lost-update is violated.",
-                capital(&quote_update(lost)),
+                quote_update(lost).capital(),
                 quote_update(history.operation(other)),
             ));
-            let summary = format!(
+            let summary = text!(
                 "{}'s append to {} is lost: {} is present without it",
                 user(lost),
                 object(lost),
@@ -401,7 +402,7 @@ fn of_counter(
     question: &Question<'_>,
     additions: &[&Operation],
     witnesses: &mut Vec<Witness>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let history = question.history;
     let sum = Sum::new(question, additions)?;
     let state = question.contents()?;
@@ -418,15 +419,15 @@ fn of_counter(
             .collect();
         let told = acknowledged.len().saturating_sub(Sum::TOLD_MAX);
         let shown = acknowledged[told..].iter();
-        let mut story: Vec<String> = shown.map(|&id| tell(history, id)).collect();
+        let mut story: Vec<Text> = shown.map(|&id| tell(history, id)).collect();
         story.extend(omitted(told, "earlier addition"));
         story.push(holding.line(question.at));
-        story.push(format!(
+        story.push(text!(
             "All acknowledged additions together make {}, but the value is {held}, so at least one was overwritten: \
              no-lost-update is violated.",
             sum.acknowledged
         ));
-        let summary = format!(
+        let summary = text!(
             "{} {} = {held}, but the acknowledged additions total {}",
             holding.replicas_hold(),
             holding.key_name(),
@@ -458,9 +459,9 @@ impl Sum {
 
     /// Sums the additions. Returns an error if they have mixed signs, because a missing addition
     /// then cannot be distinguished from a duplicated one.
-    pub(super) fn new(question: &Question<'_>, additions: &[&Operation]) -> Result<Self, String> {
+    pub(super) fn new(question: &Question<'_>, additions: &[&Operation]) -> Result<Self, Text> {
         if question.setting.initial_state == InitialState::Any {
-            return Err("the initial sum is unknown".to_owned());
+            return Err("the initial sum is unknown".into());
         }
         let initial = match &question.setting.initial {
             None => 0,
@@ -485,19 +486,19 @@ impl Sum {
         sum.is_negative = down;
         if up && down {
             return Err(
-                "additions have both signs, so a lost one looks like a duplicated one".to_owned(),
+                "additions have both signs, so a lost one looks like a duplicated one".into(),
             );
         }
         Ok(sum)
     }
 
     /// Returns the numeric value of a counter.
-    fn held(value: Option<&Value>) -> Result<i128, String> {
+    fn held(value: Option<&Value>) -> Result<i128, Text> {
         match value {
             None => Ok(0),
             Some(value) => {
                 let number = value.as_int().map(i128::from);
-                number.ok_or_else(|| format!("{value} is not a number"))
+                number.ok_or_else(|| text!("{value} is not a number"))
             }
         }
     }

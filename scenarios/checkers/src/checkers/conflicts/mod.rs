@@ -40,13 +40,15 @@ pub(super) mod reused;
 pub(super) mod siblings;
 pub(super) mod split_brain;
 
+use seedbed_text::{Text, text};
+
 use crate::history::History;
 
 use super::Question;
 use objects::Kind;
 
 /// Returns the reason why reads of whole values cannot be matched to their writes, if there is one.
-fn why_no_reads_name_writes(question: &Question<'_>) -> Option<String> {
+fn why_no_reads_name_writes(question: &Question<'_>) -> Option<Text> {
     let history = question.history;
     let repeated = history.first_repeated_write();
     repeated.map(|write| super::repeated(history, write))
@@ -54,12 +56,12 @@ fn why_no_reads_name_writes(question: &Question<'_>) -> Option<String> {
 
 /// Returns the reason why nothing was checked, when the history's object types cannot reveal the
 /// anomaly.
-fn nothing_to_judge(history: &History, kinds: &[Kind], shows: &str) -> String {
+fn nothing_to_judge(history: &History, kinds: &[Kind], shows: &str) -> Text {
     if history.is_empty() {
-        return "nothing happened".to_owned();
+        return "nothing happened".into();
     }
     match kinds.iter().find(|kind| **kind == Kind::Mixed) {
-        Some(_) => "keys mix objects of several kinds".to_owned(),
-        None => format!("these objects do not show {shows}"),
+        Some(_) => "keys mix objects of several kinds".into(),
+        None => text!("these objects do not show {shows}"),
     }
 }

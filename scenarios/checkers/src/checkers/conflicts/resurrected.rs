@@ -17,10 +17,12 @@
 //! show a resurrection. If a read found the key absent in between, the violation report mentions
 //! that read. The check takes O(n + replicas × keys × deletes of the key) time.
 
+use seedbed_text::{Text, text};
+
 use crate::history::{Function, History, Operation, OperationId, Value};
 
 use super::super::holding::Holding;
-use super::super::story::{capital, object, quote, quote_update, tell, user};
+use super::super::story::{object, quote, quote_update, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::objects::{Kind, Observation, ObservedBy, kinds, looks};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -41,7 +43,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         > 0;
     if !has_deletes {
         let reason = if kinds.contains(&Kind::Whole) || kinds.contains(&Kind::Set) {
-            "nothing was deleted".to_owned()
+            "nothing was deleted".into()
         } else {
             nothing_to_judge(history, &kinds, "deletes")
         };
@@ -145,24 +147,21 @@ fn told(
     let key = object(writer);
     let (what, earlier, deleted) = match &deleter.function {
         Function::Remove(element) => (
-            format!("{} in {key}", quote(element)),
-            "its last insertion".to_owned(),
+            text!("{} in {key}", quote(element)),
+            "its last insertion".into(),
             "removed",
         ),
         _ => (
-            format!(
-                "{key} = {}",
-                writer.written().map_or_else(String::new, quote)
-            ),
-            format!("{}, which nobody repeated", quote_update(writer)),
+            text!("{key} = {}", writer.written().map_or_else(Text::new, quote)),
+            text!("{}, which nobody repeated", quote_update(writer)),
             "deleted",
         ),
     };
-    story.push(format!(
+    story.push(text!(
         "{} was acknowledged after {earlier}: no-resurrected-delete is violated.",
-        capital(&quote_update(deleter)),
+        quote_update(deleter).capital(),
     ));
-    let summary = format!(
+    let summary = text!(
         "{} {what} again after {} {deleted} it",
         holding.replicas_hold(),
         user(deleter)

@@ -11,6 +11,7 @@
 //! time.
 
 use seedbed_ordered::{SortSlice, SortedMap};
+use seedbed_text::text;
 
 use crate::history::{Function, Operation, OperationId};
 
@@ -24,7 +25,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     let created = history.operations().filter(|it| is_creation(&it.function));
     let mut created: Vec<OperationId> = created.filter(|it| it.is_ok()).map(|it| it.id).collect();
     if created.is_empty() {
-        return Ok(Ruling::undecided("nothing was created".to_owned()));
+        return Ok(Ruling::undecided("nothing was created"));
     }
     created.order_by_key(|id| history.completed(*id));
     let mut firsts = SortedMap::new();
@@ -49,13 +50,13 @@ fn told(question: &Question<'_>, first: OperationId, second: OperationId) -> Wit
     let story = vec![
         tell(history, first),
         tell(history, second),
-        format!(
+        text!(
             "Both are number {number} in {}, so references to one now point to the other: no-reused-number is violated.",
             object(other)
         ),
     ];
     let value = |operation: &Operation| quote_option(operation.function.argument().as_ref());
-    let summary = format!(
+    let summary = text!(
         "{} and {} were both given number {number} in {}",
         value(one),
         value(other),

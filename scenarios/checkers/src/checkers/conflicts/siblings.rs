@@ -10,10 +10,11 @@
 //! takes O(observations × siblings) time.
 
 use seedbed_ordered::SortSlice;
+use seedbed_text::{Text, text};
 
 use crate::history::{KeyId, OperationId};
 
-use super::super::story::{clock, counted, omitted, shorten, tell, user};
+use super::super::story::{counted, omitted, shorten, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::nothing_to_judge;
 use super::objects::{Kind, ObservedBy, kinds, looks};
@@ -51,7 +52,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
             }
             let writes = siblings.iter().filter_map(|it| history.find_write(key, it));
             let mut operations: Vec<OperationId> = writes.take(REPORTED_MAX).collect();
-            let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+            let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
             let name = shorten(history.key_name(key));
             let count = siblings.len();
             let unshown = omitted(count - operations.len(), "more write");
@@ -62,16 +63,16 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
                     story.push(tell(history, read));
                     let at = reader.completed.as_ref().map_or(question.at, |it| it.at);
                     let who = user(reader);
-                    (at, format!("{who} read {name} and got {count} siblings"))
+                    (at, text!("{who} read {name} and got {count} siblings"))
                 }
                 ObservedBy::End(holding) => {
-                    let fact = format!("{} {count} siblings of {name}", holding.replicas_hold());
-                    story.push(format!("{}  {fact} in the end", clock(question.at)));
+                    let fact = text!("{} {count} siblings of {name}", holding.replicas_hold());
+                    story.push(text!("{}  {fact} in the end", Text::date(question.at)));
                     (question.at, fact)
                 }
             };
             story.extend(unshown);
-            story.push(format!(
+            story.push(text!(
                 "The key has {}, and the limit is {most}: no-sibling-explosion is violated.",
                 counted(count, "sibling")
             ));
@@ -81,7 +82,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     witnesses.order_by_key(|witness| witness.at);
     if !looked {
         let reason = if kinds.contains(&Kind::Whole) {
-            "the written values were never read".to_owned()
+            "the written values were never read".into()
         } else {
             nothing_to_judge(history, &kinds, "siblings")
         };

@@ -17,10 +17,11 @@
 use std::sync::Arc;
 
 use seedbed_ordered::{SortSlice, SortedMap};
+use seedbed_text::{Text, text};
 
 use crate::history::{Function, History, HistoryEvent, KeyId, OperationId, Place, Source};
 
-use super::super::story::{answerer, between, capital, object, quote_update, tell, user};
+use super::super::story::{answerer, between, object, quote_update, tell, user};
 use super::super::{NullRead, Question, Ruling, Unsupported, Witness};
 use super::lost_update::{Base, ReadModifyWrite, from_one_version, read_modify_writes};
 use super::objects::kinds;
@@ -39,10 +40,8 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     names.sort_unstable();
     names.dedup();
     let reason = match acknowledged.count() {
-        0 => Some("no update was acknowledged".to_owned()),
-        _ if names.is_empty() => {
-            Some("the history does not say which replicas answered".to_owned())
-        }
+        0 => Some("no update was acknowledged".into()),
+        _ if names.is_empty() => Some("the history does not say which replicas answered".into()),
         _ => why_no_reads_name_writes(question),
     };
     if let Some(reason) = reason {
@@ -80,19 +79,19 @@ fn both_accepted(question: &Question<'_>) -> Vec<Witness> {
 
 fn two_accepted(history: &History, one: ReadModifyWrite, other: ReadModifyWrite) -> Witness {
     let operations = from_one_version(one, other);
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     let name = |it: ReadModifyWrite| {
         answerer(history, history.operation(it.update))
             .expect("only those with a name are compared")
     };
-    story.push(format!(
+    story.push(text!(
         "{} and {} concurrently accepted two updates of the same version; a single leader would have refused one: \
          no-split-brain is violated.",
         name(one),
         name(other)
     ));
     let update = history.operation(other.update);
-    let summary = format!(
+    let summary = text!(
         "{} and {} both accepted an update of {} from the same version",
         name(one),
         name(other),
@@ -206,21 +205,21 @@ fn rules_on(history: &History, read: &Read, missed: OperationId) -> Witness {
     operations.sort_unstable();
     operations.dedup();
     operations.push(read.read);
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     let (update, own) = (history.operation(missed), history.operation(read.ruled));
     let name =
         |id| answerer(history, history.operation(id)).expect("only those with a name are compared");
     let (here, there) = (name(read.read), name(missed));
     let acknowledged = update.completed.as_ref().expect("it was acknowledged").at;
-    story.push(format!(
+    story.push(text!(
         "{} was acknowledged by {there}. {} later {here} accepted {} and then answered a read without the first update, so both act as \
          leader: no-split-brain is violated.",
-        capital(&quote_update(update)),
-        capital(&between(acknowledged, own.invoked_at)),
+        quote_update(update).capital(),
+        between(acknowledged, own.invoked_at).capital(),
         quote_update(own),
     ));
     let reader = history.operation(read.read);
-    let summary = format!(
+    let summary = text!(
         "{here} accepts updates and does not know of {}'s update of {}, which {there} accepted",
         user(update),
         object(update)

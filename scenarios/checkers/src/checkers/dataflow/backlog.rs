@@ -7,8 +7,9 @@
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, RequestId};
+use seedbed_text::{Text, text};
 
-use super::{Account, System, clock, operation_of, rows, violation};
+use super::{Account, System, operation_of, rows, violation};
 use crate::checkers::story::{between, counted};
 use crate::checkers::{FinalState, Judgement, Question};
 
@@ -51,7 +52,7 @@ pub(super) fn check(question: &Question<'_>, state: &FinalState, system: &System
     });
     let Some(backlog) = stuck.next() else {
         return halted.first().map_or(Judgement::Holds, |it| {
-            Judgement::Undecided(format!(
+            Judgement::Undecided(text!(
                 "a message for {} may still be waiting for a timeout; lengthen `settle`",
                 it.first.consumer
             ))
@@ -66,17 +67,17 @@ pub(super) fn check(question: &Question<'_>, state: &FinalState, system: &System
     } = backlog.first;
     let account = Account {
         at,
-        summary: format!(
+        summary: text!(
             "{consumer} is stuck at {request}, with a backlog of {}",
             counted(backlog.count, "message")
         ),
         lines: vec![
-            format!(
+            text!(
                 "{}  {broker} has delivered {request} to {consumer} {} without success",
-                clock(at),
+                Text::date(at),
                 counted(deliveries, "time"),
             ),
-            format!(
+            text!(
                 "No fault is active, but the backlog has not moved for {}.",
                 between(backlog.moved_at.max(healed_at), at)
             ),

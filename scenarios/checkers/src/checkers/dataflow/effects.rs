@@ -7,9 +7,10 @@
 
 use seedbed_ordered::SortedSet;
 use seedbed_sim::RequestId;
+use seedbed_text::{Text, text};
 
 use super::backlog::{self, messages};
-use super::{Account, System, clock, operation_of, request_of, rows, statement, violation};
+use super::{Account, System, operation_of, request_of, rows, statement, violation};
 use crate::checkers::{FinalState, Judgement, Question};
 
 /// An effect that a store has applied.
@@ -49,18 +50,18 @@ pub(super) fn check_lost(
             Judgement::Violated { .. }
         )
     {
-        return Judgement::Undecided(format!("effects may still follow, because {reason}"));
+        return Judgement::Undecided(text!("effects may still follow, because {reason}"));
     }
     let (request, at) = (request_of(operation), question.at);
     let account = Account {
         at,
-        summary: format!("{request} was acknowledged, but `{name}` was never applied"),
+        summary: text!("{request} was acknowledged, but `{name}` was never applied"),
         lines: vec![
-            format!(
+            text!(
                 "{}  no store has applied `{name}` for {request}, and no broker holds its message",
-                clock(at)
+                Text::date(at)
             ),
-            "The client will not retry an acknowledged request, so the effect is lost.".to_owned(),
+            "The client will not retry an acknowledged request, so the effect is lost.".into(),
         ],
     };
     let count = 1 + lost.count() as u64;
@@ -81,13 +82,13 @@ pub(super) fn check_repeated(question: &Question<'_>, state: &FinalState, _: &Sy
     let at = question.at;
     let account = Account {
         at,
-        summary: format!("`{name}` was applied {count} times for {request}"),
+        summary: text!("`{name}` was applied {count} times for {request}"),
         lines: vec![
-            format!(
+            text!(
                 "{}  in the end, {store} has applied `{name}` {count} times for {request}",
-                clock(at)
+                Text::date(at)
             ),
-            format!(
+            text!(
                 "{request} is a single request of the client, so its effect must be applied at most once."
             ),
         ],

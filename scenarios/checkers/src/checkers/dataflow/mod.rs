@@ -35,12 +35,13 @@ use std::sync::Arc;
 
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, RequestId, Span};
+use seedbed_text::{Text, text};
 
 pub use backlog::has_stuck_consumer;
 pub use records::{Damage, DamageKind, DamageLog};
 pub use recovery::{check_recovery, needs_twin, recovery_time};
 
-use super::story::{clock, user};
+use super::story::user;
 use super::{
     CatalogEntry, FinalState, IncidentKind, JudgeKind, Judgement, Question, Ruling, Terms, Verdict,
     Witness,
@@ -219,13 +220,16 @@ impl Finding {
     /// Returns the violation, whose story includes the request.
     pub fn judgement(&self, history: &History) -> Judgement {
         let request = operation_of(history, self.request);
-        let step = |(at, text): &(Instant, String)| (*at, format!("{}  {text}", clock(*at)));
+        let step = |(at, text): &(Instant, String)| (*at, text!("{}  {text}", Text::date(*at)));
         let invocation = request.map(|it| (it.invoked_at, request_line(it)));
         let mut lines = Vec::from_iter(invocation.into_iter().chain(self.steps.iter().map(step)));
         lines.order_by_key(|it| it.0);
-        let lines = lines.into_iter().map(|it| it.1).chain([self.rule.clone()]);
+        let lines = lines
+            .into_iter()
+            .map(|it| it.1)
+            .chain([self.rule.clone().into()]);
         let operations = Vec::from_iter(request.map(|it| it.id));
-        let summary = self.summary.clone();
+        let summary = self.summary.clone().into();
         let witness = Witness::new(history, operations, self.at, summary, lines.collect());
         Judgement::Violated {
             first: Box::new(witness),
@@ -242,7 +246,7 @@ pub fn verdicts(
     damage: Option<&DamageLog>,
 ) -> [Verdict; 6] {
     let with_contents = |check: fn(&Question<'_>, &FinalState, &System) -> Judgement| {
-        let unknown = || Judgement::Undecided("the final contents are unknown".to_owned());
+        let unknown = || Judgement::Undecided("the final contents are unknown".into());
         (question.finals).map_or_else(unknown, |state| check(question, state, system))
     };
     [
@@ -321,20 +325,20 @@ fn violation(
 /// The description of a violation.
 struct Account {
     at: Instant,
-    summary: String,
-    lines: Vec<String>,
+    summary: Text,
+    lines: Vec<Text>,
 }
 
-fn request_line(operation: &Operation) -> String {
+fn request_line(operation: &Operation) -> Text {
     let outcome = match operation.completion() {
-        Some(Completion::Ok(_)) => "it is acknowledged".to_owned(),
-        Some(Completion::Fail(reason)) => format!("it fails ({reason})"),
-        Some(Completion::Info(reason)) => format!("its outcome is unknown ({reason})"),
-        None => "there is no answer".to_owned(),
+        Some(Completion::Ok(_)) => "it is acknowledged".into(),
+        Some(Completion::Fail(reason)) => text!("it fails ({reason})"),
+        Some(Completion::Info(reason)) => text!("its outcome is unknown ({reason})"),
+        None => "there is no answer".into(),
     };
-    format!(
+    text!(
         "{}  {} requests `{}` as {}; {outcome}",
-        clock(operation.invoked_at),
+        Text::date(operation.invoked_at),
         user(operation),
         excerpt(statement(operation)),
         request_of(operation),

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, RequestId};
+use seedbed_text::{Text, text};
 
-use super::{Account, DECODING_ERROR, LOST_FIELD, clock, excerpt, operation_of, violation};
+use super::{Account, DECODING_ERROR, LOST_FIELD, excerpt, operation_of, violation};
 use crate::checkers::story::shorten;
 use crate::checkers::{Judgement, Question};
 
@@ -84,7 +85,7 @@ pub(super) fn check(
     check: &'static str,
 ) -> Judgement {
     let Some(log) = log else {
-        return Judgement::NotJudged("this host does not collect the reports of nodes".to_owned());
+        return Judgement::NotJudged("this host does not collect the reports of nodes".into());
     };
     let Some((damage, count)) = log.0.get(check) else {
         return Judgement::Holds;
@@ -98,34 +99,34 @@ pub(super) fn check(
     } = &**damage;
     let (written, result) = (excerpt(&damage.written), excerpt(&damage.result));
     let record = match &*damage.key {
-        "" => "a record".to_owned(),
-        key => format!("the record {}", shorten(key)),
+        "" => "a record".into(),
+        key => text!("the record {}", shorten(key)),
     };
     let (summary, outcome, rule) = match damage.kind {
         DamageKind::TwoOwners => unreachable!("`one-owner` has its own checker"),
         DamageKind::Undecodable => (
-            format!("{node} could not decode {record}"),
-            format!("version {reader} cannot use it: {detail}"),
-            "Every version must be able to decode the records that reach it.".to_owned(),
+            text!("{node} could not decode {record}"),
+            text!("version {reader} cannot use it: {detail}"),
+            "Every version must be able to decode the records that reach it.".into(),
         ),
         DamageKind::Misread => (
-            format!("{node} misread `{detail}` of {record}"),
-            format!("version {reader} reads it as {result}"),
-            format!("The writer set `{detail}`, but the reader saw another field or value."),
+            text!("{node} misread `{detail}` of {record}"),
+            text!("version {reader} reads it as {result}"),
+            text!("The writer set `{detail}`, but the reader saw another field or value."),
         ),
         DamageKind::LostField => (
-            format!("{node} lost `{detail}` of {record}"),
-            format!("version {reader} writes it back as {result}"),
-            format!("No request changed `{detail}`, so it should have kept its value."),
+            text!("{node} lost `{detail}` of {record}"),
+            text!("version {reader} writes it back as {result}"),
+            text!("No request changed `{detail}`, so it should have kept its value."),
         ),
     };
     let at = damage.at.unwrap_or(question.at);
     let lines = vec![
-        format!(
+        text!(
             "{}  {node} gets {record}, which version {writer} wrote as {written}",
-            clock(at)
+            Text::date(at)
         ),
-        format!("{}  {outcome}", clock(at)),
+        text!("{}  {outcome}", Text::date(at)),
         rule,
     ];
     let history = question.history;

@@ -11,8 +11,9 @@
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, Span};
+use seedbed_text::{Text, text};
 
-use super::{Account, System, clock, request_line, statement, violation};
+use super::{Account, System, request_line, statement, violation};
 use crate::checkers::story::between;
 use crate::checkers::{Disturbance, Judgement, Question};
 use crate::history::{Completion, History, Operation};
@@ -38,7 +39,7 @@ struct Pair<'a> {
 /// The course of a group of requests after the last trigger.
 struct Course<'a> {
     /// The words that follow "requests", which are empty for all requests.
-    scope: String,
+    scope: Text,
     /// The request up to which the harm is greatest.
     last_harmed: Option<&'a Operation>,
     /// Whether enough requests follow `last_harmed` to show that the harm has stopped.
@@ -97,7 +98,7 @@ pub fn check_recovery(question: &Question<'_>, system: &System) -> (Judgement, O
         return (judgement, Some(to.since(from)));
     }
     if let Some(course) = lasting.find(|it| it.is_suspect()) {
-        let reason = format!(
+        let reason = text!(
             "{}; a longer run would show whether the system recovers",
             course.comparison()
         );
@@ -108,7 +109,7 @@ pub fn check_recovery(question: &Question<'_>, system: &System) -> (Judgement, O
     }
     if !has_enough {
         let reason = "too few requests came after the last fault or other trigger";
-        return (Judgement::NotJudged(reason.to_owned()), None);
+        return (Judgement::NotJudged(reason.into()), None);
     }
     let last_harmed = courses.first().and_then(|it| it.last_harmed);
     let time = last_harmed.map_or(Span::ZERO, |it| it.invoked_at.since(from));
@@ -185,10 +186,10 @@ fn courses<'a>(pairs: &[Pair<'a>]) -> Vec<Course<'a>> {
         let own = by_handler.entry(handler(pair.request)).or_default();
         own.push(*pair);
     }
-    let mut courses = vec![Course::of(String::new(), pairs)];
+    let mut courses = vec![Course::of(Text::new(), pairs)];
     for (handler, own) in &by_handler {
         if own.len() < pairs.len() {
-            courses.push(Course::of(format!(" to {handler}"), own));
+            courses.push(Course::of(text!(" to {handler}"), own));
         }
     }
     courses
@@ -214,9 +215,10 @@ fn failing_anyway(history: &History, from: Instant, system: &System) -> Option<J
     let mut all = by_handler.iter();
     let (handler, counts) =
         all.find(|(_, it)| it.failed >= HARMED_MIN && 2 * it.failed > it.all)?;
-    Some(Judgement::Undecided(format!(
+    Some(Judgement::Undecided(text!(
         "{} of the last {} requests to {handler} failed, and no fault or other trigger explains that",
-        counts.failed, counts.all
+        counts.failed,
+        counts.all
     )))
 }
 
@@ -248,7 +250,7 @@ impl Counts {
 }
 
 impl<'a> Course<'a> {
-    fn of(scope: String, pairs: &[Pair<'a>]) -> Self {
+    fn of(scope: Text, pairs: &[Pair<'a>]) -> Self {
         // The failure ends where the sum of harm, less an allowance for random errors, is highest.
         let twins_failed = Counts::of(pairs).twins_failed;
         let allowance = (1000 * twins_failed / pairs.len().max(1)).min(NOISE_PER_MILLE_MAX) as i64;
@@ -282,7 +284,7 @@ impl<'a> Course<'a> {
         self.late.excess() > 0 && (!self.is_noisy || self.late.exceeds_chance())
     }
 
-    fn comparison(&self) -> String {
+    fn comparison(&self) -> Text {
         let Counts {
             all,
             failed,
@@ -290,7 +292,7 @@ impl<'a> Course<'a> {
             ..
         } = self.late;
         let [all, failed, twins] = [all, failed, twins_failed].map(|it| grouped(it as u64));
-        format!(
+        text!(
             "{failed} of the last {all} requests{} failed, against {twins} without the trigger",
             self.scope
         )
@@ -304,13 +306,14 @@ impl<'a> Course<'a> {
         from: Instant,
         to: Instant,
     ) -> Judgement {
-        let (begins, what) = (clock(trigger.from), &trigger.what);
-        let mut lines = vec![format!("{begins}  the last trigger begins: {what}")];
-        lines.extend((from > trigger.from).then(|| format!("{}  the trigger ends", clock(from))));
+        let (begins, what) = (Text::date(trigger.from), &trigger.what);
+        let mut lines = vec![text!("{begins}  the last trigger begins: {what}")];
+        lines
+            .extend((from > trigger.from).then(|| text!("{}  the trigger ends", Text::date(from))));
         lines.extend(self.last_harmed.map(request_line));
-        lines.push(format!(
+        lines.push(text!(
             "{}  the load ends, {} after the trigger",
-            clock(to),
+            Text::date(to),
             between(from, to)
         ));
         let account = Account {

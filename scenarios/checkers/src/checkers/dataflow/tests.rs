@@ -43,7 +43,7 @@ fn check_contents(check: &str, rows: &[(&str, &str)]) -> String {
     let verdict = verdicts.into_iter().find(|it| it.check == check).unwrap();
     match verdict.judgement {
         Judgement::Holds => "holds".to_owned(),
-        Judgement::Violated { first, .. } => first.summary,
+        Judgement::Violated { first, .. } => first.summary.into(),
         _ => "unknown".to_owned(),
     }
 }

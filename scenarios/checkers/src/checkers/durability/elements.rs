@@ -1,9 +1,10 @@
 //! Durability of objects that accumulate updates: lists, sets, queues and counters.
 
 use seedbed_ordered::{SortedMap, SortedSet};
+use seedbed_text::{Text, text};
 
 use crate::checkers::conflicts::objects::{Kind, elements};
-use crate::checkers::story::{capital, counted, noun, omitted, quote, quote_update, tell, user};
+use crate::checkers::story::{counted, noun, omitted, quote, quote_update, tell, user};
 use crate::checkers::{InitialState, Question, Witness};
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -19,12 +20,12 @@ pub(super) fn judge(
     kind: Kind,
     updates: &[&Operation],
     held: &FinalValue<'_>,
-) -> Result<Option<Defect>, String> {
+) -> Result<Option<Defect>, Text> {
     if question.setting.initial_state == InitialState::Any {
-        return Err("additions made before the history began are unknown".to_owned());
+        return Err("additions made before the history began are unknown".into());
     }
     if question.setting.initial.is_some() && kind != Kind::Counter {
-        return Err("only counters and whole values may have an initial value".to_owned());
+        return Err("only counters and whole values may have an initial value".into());
     }
     if kind == Kind::Counter {
         return counter(question, updates, held);
@@ -105,17 +106,17 @@ fn missing(history: &History, lost: &Operation, held: &FinalValue<'_>) -> Defect
         (_, true) => "was acknowledged, and no client can have dequeued it",
         _ => "was acknowledged, and nothing can have undone it",
     };
-    story.push(format!(
+    story.push(text!(
         "{} {why}: durability is violated.",
-        capital(&quote_update(lost))
+        quote_update(lost).capital()
     ));
     let element = lost.function.argument();
-    let summary = format!(
+    let summary = text!(
         "{} lost {}'s acknowledged {} of {} {} {}",
         held.holding.replicas(),
         user(lost),
         noun(lost),
-        element.as_ref().map_or_else(String::new, quote),
+        element.as_ref().map_or_else(Text::new, quote),
         match lost.function {
             Function::Remove(_) => "from",
             Function::Insert(_) => "into",
@@ -138,13 +139,13 @@ fn counter(
     question: &Question<'_>,
     updates: &[&Operation],
     held: &FinalValue<'_>,
-) -> Result<Option<Defect>, String> {
+) -> Result<Option<Defect>, Text> {
     let history = question.history;
     let number = |value: Option<&Value>| match value {
         None => Ok(0),
         Some(value) => {
             let number = value.as_int().map(i128::from);
-            number.ok_or_else(|| format!("{value} is not a number"))
+            number.ok_or_else(|| text!("{value} is not a number"))
         }
     };
     let initial = number(question.setting.initial.as_ref())?;
@@ -168,24 +169,24 @@ fn counter(
     }
     let all: Vec<OperationId> = acknowledged(updates).map(|it| it.id).collect();
     let untold = all.len().saturating_sub(REPORTED_MAX);
-    let mut story: Vec<String> = all[untold..].iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = all[untold..].iter().map(|&id| tell(history, id)).collect();
     story.extend(omitted(untold, "earlier addition"));
     story.push(held.holding.line(held.at));
     let unknown = updates.iter().filter(|it| !it.is_ok() && !it.is_fail());
     let unknown = match unknown.count() {
-        0 => String::new(),
-        count => format!(" and {count} of unknown outcome"),
+        0 => Text::new(),
+        count => text!(" and {count} of unknown outcome"),
     };
     let expected = if low == high {
-        low.to_string()
+        text!("{low}")
     } else {
-        format!("between {low} and {high}")
+        text!("between {low} and {high}")
     };
-    story.push(format!(
+    story.push(text!(
         "After {}{unknown}, the value should be {expected}, but it is {sum}: durability is violated.",
         counted(all.len(), "acknowledged addition")
     ));
-    let summary = format!(
+    let summary = text!(
         "{} {} = {sum}, but it should be {expected}",
         held.holding.replicas_hold(),
         held.holding.key_name()

@@ -6,10 +6,11 @@
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
+use seedbed_text::text;
 
 use super::whole::KeyFacts;
 use crate::checkers::conflicts::objects::shown;
-use crate::checkers::story::{capital, noun, object, quote, quote_update, tell, user};
+use crate::checkers::story::{noun, object, quote, quote_update, tell, user};
 use crate::checkers::{FinalState, Judgement, Verdict, Witness};
 use crate::history::pages::Pages;
 use crate::history::{Function, History, HistoryEvent, KeyId, Operation, OperationId, Place};
@@ -210,28 +211,28 @@ impl Evidence {
         let (lost, finding) = match self {
             Self::BeforeOverwrite(at) => (
                 "was lost before it was overwritten",
-                format!("no replica had it at {at}, when the key was next written"),
+                text!("no replica had it at {at}, when the key was next written"),
             ),
             Self::MissingFromLog(at) => (
                 "is missing from the leader's log",
-                format!("the leader's log lacked it at {at}"),
+                text!("the leader's log lacked it at {at}"),
             ),
         };
         let story = vec![
             tell(history, update.id),
-            format!(
+            text!(
                 "{} was acknowledged, but {finding}: durability is violated.",
-                capital(&quote_update(update))
+                quote_update(update).capital()
             ),
         ];
         let what = match (&update.function, update.written()) {
-            (Function::Execute(statement), _) => format!("statement {}", quote(statement)),
+            (Function::Execute(statement), _) => text!("statement {}", quote(statement)),
             (_, Some(value)) => {
-                format!("{} of {} = {}", noun(update), object(update), quote(value))
+                text!("{} of {} = {}", noun(update), object(update), quote(value))
             }
-            (_, None) => format!("{} of {}", noun(update), object(update)),
+            (_, None) => text!("{} of {}", noun(update), object(update)),
         };
-        let summary = format!("{}'s acknowledged {what} {lost}", user(update));
+        let summary = text!("{}'s acknowledged {what} {lost}", user(update));
         let acknowledged = update.completed.as_ref().map_or(self.at(), |it| it.at);
         let at = self.at().max(acknowledged);
         Witness::new(history, vec![update.id], at, summary, story)

@@ -33,12 +33,13 @@ pub(super) mod throughout;
 mod whole;
 
 use seedbed_sim::Instant;
+use seedbed_text::{Text, text};
 
 use crate::history::{History, Operation, OperationId, Value};
 
 use super::conflicts::objects::{Kind, kinds};
 use super::holding::Holding;
-use super::story::{capital, noun, quote, quote_update, shorten, tell, user};
+use super::story::{noun, quote, quote_update, shorten, tell, user};
 use super::{FinalState, Level, Question, Ruling, Unsupported, Witness};
 
 /// One final value of a key.
@@ -86,7 +87,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
                 // The initial value is older than any update.
                 Ok(whole::judge(history, *facts, held, is_initial))
             }
-            Kind::Mixed => Err(format!("{} mixes objects of several kinds", shorten(key))),
+            Kind::Mixed => Err(text!("{} mixes objects of several kinds", shorten(key))),
             kind => elements::judge(question, kind, updates, held),
         };
         let all = if is_alike {
@@ -137,7 +138,7 @@ fn promised(mut witness: Witness, level: Level) -> Witness {
         Level::Any => "at least one replica",
     };
     let last = witness.story.len() - 1;
-    let told = format!("It should be on {on}, but too few have it.");
+    let told = text!("It should be on {on}, but too few have it.");
     witness.story.insert(last, told);
     witness
 }
@@ -150,20 +151,20 @@ fn lost_update(
 ) -> Defect {
     let update = history.operation(lost);
     let operations: Vec<OperationId> = older.into_iter().chain([lost]).collect();
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     let holding = held.holding;
     story.push(holding.line(held.at));
-    story.push(format!(
+    story.push(text!(
         "{} was acknowledged, and no later update replaced it: durability is violated.",
-        capital(&quote_update(update)),
+        quote_update(update).capital(),
     ));
     let written = update
         .written()
-        .map_or_else(String::new, |it| format!(" = {}", quote(it)));
-    let instead = holding.value.map_or_else(String::new, |it| {
-        format!(", and {} {}", holding.verb(), quote(it))
+        .map_or_else(Text::new, |it| text!(" = {}", quote(it)));
+    let instead = holding.value.map_or_else(Text::new, |it| {
+        text!(", and {} {}", holding.verb(), quote(it))
     });
-    let summary = format!(
+    let summary = text!(
         "{} lost {}'s acknowledged {} of {}{written}{instead}",
         holding.replicas(),
         user(update),
@@ -180,30 +181,27 @@ fn phantom(
     held: &FinalValue<'_>,
 ) -> Defect {
     let operations: Vec<OperationId> = failed.into_iter().collect();
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     let holding = held.holding;
     story.push(holding.line(held.at));
     let (quoted, key) = (quote(value), holding.key_name());
     let (whence, reason) = match failed.map(|id| history.operation(id)) {
         Some(update) => (
-            format!("whose {} was refused", noun(update)),
-            format!(
+            text!("whose {} was refused", noun(update)),
+            text!(
                 "{} was refused, but it took effect",
-                capital(&quote_update(update))
+                quote_update(update).capital()
             ),
         ),
-        None => (
-            "which nobody wrote".to_owned(),
-            format!("Nobody wrote {quoted}"),
-        ),
+        None => ("which nobody wrote".into(), text!("Nobody wrote {quoted}")),
     };
-    story.push(format!("{reason}: durability is violated."));
+    story.push(text!("{reason}: durability is violated."));
     let what = if holding.value == Some(value) {
-        format!("{key} = {quoted}")
+        text!("{key} = {quoted}")
     } else {
-        format!("{quoted} in {key}")
+        text!("{quoted} in {key}")
     };
-    let summary = format!("{} {what}, {whence}", holding.replicas_hold());
+    let summary = text!("{} {what}, {whence}", holding.replicas_hold());
     Defect::Phantom(Witness::new(history, operations, held.at, summary, story))
 }
 

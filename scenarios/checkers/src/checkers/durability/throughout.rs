@@ -18,11 +18,12 @@
 //! updates of the key) for lists and sets.
 
 use seedbed_ordered::{SortSlice, SortedSet};
+use seedbed_text::{Text, text};
 
 use crate::checkers::conflicts::lost_update::updates;
 use crate::checkers::conflicts::objects::{Kind, Observation, elements, kinds, looks};
 use crate::checkers::story::{
-    between, capital, left_behind, object, quote, quote_option, quote_update, tell, user,
+    between, left_behind, object, quote, quote_option, quote_update, tell, user,
 };
 use crate::checkers::{Order, Question, Ruling, Unsupported, Witness};
 use crate::history::{Function, Operation, Source, Value};
@@ -64,9 +65,9 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
                     Err(reason) => unjudged = Some(reason),
                 }
             }
-            Kind::Mixed => unjudged = Some("keys mix objects of several kinds".to_owned()),
+            Kind::Mixed => unjudged = Some("keys mix objects of several kinds".into()),
             Kind::Whole | Kind::Untouched if !only_whole => {
-                unjudged = Some("some keys hold whole values, and others do not".to_owned());
+                unjudged = Some("some keys hold whole values, and others do not".into());
             }
             _ => {}
         }
@@ -92,11 +93,11 @@ fn phantoms(question: &Question<'_>) -> Vec<Witness> {
         let value = left_behind(history.operation(write));
         let mut operations = vec![write, read.id];
         operations.sort_unstable();
-        let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-        story.push(format!(
+        let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
+        story.push(text!(
             "The write of {value} was refused, but it took effect: durability-throughout is violated."
         ));
-        let summary = format!("{} read {value}, whose write was refused", user(read));
+        let summary = text!("{} read {value}, whose write was refused", user(read));
         let at = read.completed.as_ref().expect("the read has ended").at;
         Witness::new(history, operations, at, summary, story)
     });
@@ -112,19 +113,19 @@ fn stale(question: &Question<'_>, behind: &Behind) -> Option<Witness> {
 fn absent(question: &Question<'_>, missed: &Operation, read: &Operation) -> Witness {
     let history = question.history;
     let operations = vec![missed.id, read.id];
-    let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
+    let mut story: Vec<Text> = operations.iter().map(|&id| tell(history, id)).collect();
     let there = missed.completed.as_ref().filter(|_| missed.is_ok());
     let since = match there {
         Some(done) if done.at <= read.invoked_at => {
-            format!("acknowledged {} before", between(done.at, read.invoked_at))
+            text!("acknowledged {} before", between(done.at, read.invoked_at))
         }
-        _ => "seen by others before".to_owned(),
+        _ => "seen by others before".into(),
     };
-    story.push(format!(
+    story.push(text!(
         "{} was {since} the read began, but the read shows neither it nor anything newer: durability-throughout is violated.",
-        capital(&quote_update(missed))
+        quote_update(missed).capital()
     ));
-    let summary = format!(
+    let summary = text!(
         "{} read {} and got {}, missing {}",
         user(read),
         object(read),
@@ -141,7 +142,7 @@ fn of_elements(
     kind: Kind,
     updates: &[&Operation],
     looks: &[Observation<'_>],
-) -> Result<Vec<Witness>, String> {
+) -> Result<Vec<Witness>, Text> {
     let history = question.history;
     let added = |it: &Operation| match &it.function {
         Function::Append(element) | Function::Insert(element) => Some(element.clone()),
@@ -156,7 +157,7 @@ fn of_elements(
         };
         let there = elements(look.value, &known)?;
         if let Some(strange) = there.keys().find(|it| !known.contains(it)) {
-            return Err(format!("{} was never added", quote(strange)));
+            return Err(text!("{} was never added", quote(strange)));
         }
         // Any removal that began before the read ended may have removed the element again.
         let may_be_gone = |update: &Operation, element: &Value| {

@@ -1,5 +1,7 @@
 //! Anomalies: their names, the levels that forbid them, and their explanations.
 
+use seedbed_text::{Text, text};
+
 use crate::checkers::story::{abbreviate, shorten};
 use crate::history::{OperationId, Value};
 
@@ -276,16 +278,16 @@ impl IsolationAnomaly {
     }
 
     /// Returns one sentence for each edge or read, followed by the reason why they are an anomaly.
-    pub fn explain(&self, name: Names<'_>) -> Vec<String> {
-        let mut lines: Vec<String> = self.cycle.iter().map(|edge| edge.reason(name)).collect();
+    pub fn explain(&self, name: Names<'_>) -> Vec<Text> {
+        let mut lines: Vec<Text> = self.cycle.iter().map(|edge| edge.reason(name)).collect();
         if lines.is_empty() {
             let (before, after) = &self.observation;
             let reader = self.transactions.last().map(|&id| name(id));
             let other = (!after.is_empty()).then(|| name(self.transactions[0]));
             let [reader, other] = [reader, other].map(Option::unwrap_or_default);
-            lines.push(format!("{reader} {before}{other}{after}."));
+            lines.push(text!("{reader} {before}{other}{after}."));
         }
-        lines.push(self.kind.texts()[2].to_owned());
+        lines.push(self.kind.texts()[2].into());
         lines
     }
 }
@@ -319,33 +321,33 @@ impl DependencyKind {
 
 impl Dependency {
     /// Returns a short label for a picture, such as `rw x`.
-    pub fn label(&self) -> String {
+    pub fn label(&self) -> Text {
         match &self.key {
-            Some(key) => format!("{} {}", self.kind.name(), short_key_name(key)),
-            None => self.kind.name().to_owned(),
+            Some(key) => text!("{} {}", self.kind.name(), short_key_name(key)),
+            None => self.kind.name().into(),
         }
     }
 
     /// Returns a sentence that explains why one transaction must come before the other.
-    pub fn reason(&self, name: Names<'_>) -> String {
+    pub fn reason(&self, name: Names<'_>) -> Text {
         let (from, to) = (name(self.from), name(self.to));
         let key = self.key.as_ref().map(key_name).unwrap_or_default();
         let [earlier, later] = &self.values;
         let wrote = |value: &Value| match value {
-            Value::Null if self.kind == DependencyKind::WriteRead => format!("deleted {key}"),
+            Value::Null if self.kind == DependencyKind::WriteRead => text!("deleted {key}"),
             // A write also has no value if its transaction got no reply.
-            Value::Null => format!("changed {key}"),
-            _ if self.is_list => format!("appended {} to {key}", abbreviate(value)),
-            _ => format!("set {key} to {}", abbreviate(value)),
+            Value::Null => text!("changed {key}"),
+            _ if self.is_list => text!("appended {} to {key}", abbreviate(value)),
+            _ => text!("set {key} to {}", abbreviate(value)),
         };
         let read = match earlier {
             Value::Null if self.kind == DependencyKind::Phantom => {
-                format!("scanned a range without finding {key}")
+                text!("scanned a range without finding {key}")
             }
-            Value::Null if self.is_list => format!("found {key} empty"),
-            Value::Null => format!("found {key} absent"),
-            _ if self.is_list => format!("read {key} up to {}", abbreviate(earlier)),
-            _ => format!("read {} from {key}", abbreviate(earlier)),
+            Value::Null if self.is_list => text!("found {key} empty"),
+            Value::Null => text!("found {key} absent"),
+            _ if self.is_list => text!("read {key} up to {}", abbreviate(earlier)),
+            _ => text!("read {} from {key}", abbreviate(earlier)),
         };
         let assumed = if self.is_assumed {
             " (assumed order)"
@@ -354,23 +356,23 @@ impl Dependency {
         };
         match self.kind {
             DependencyKind::WriteWrite => {
-                let shown = |id| format!(", as a read by {} shows", name(id));
+                let shown = |id| text!(", as a read by {} shows", name(id));
                 let shown = self.shown_by.map(shown).unwrap_or_default();
-                format!(
+                text!(
                     "{from} {} before {to} {}{assumed}{shown}.",
                     wrote(earlier),
                     wrote(later)
                 )
             }
-            DependencyKind::WriteRead => format!("{from} {}, and {to} saw that.", wrote(earlier)),
+            DependencyKind::WriteRead => text!("{from} {}, and {to} saw that.", wrote(earlier)),
             DependencyKind::ReadWrite | DependencyKind::Phantom => {
-                format!(
+                text!(
                     "{from} {read}, so it did not see that {to} {}{assumed}.",
                     wrote(later)
                 )
             }
-            DependencyKind::Session => format!("{from} came before {to} in the same session."),
-            DependencyKind::RealTime => format!("{from} committed before {to} began."),
+            DependencyKind::Session => text!("{from} came before {to} in the same session."),
+            DependencyKind::RealTime => text!("{from} committed before {to} began."),
         }
     }
 }
@@ -389,7 +391,7 @@ pub(super) fn key_name(key: &Value) -> String {
 pub(super) fn short_key_name(key: &Value) -> String {
     match key {
         Value::Text(text) if !text.is_empty() => shorten(text).escape_debug().to_string(),
-        _ => abbreviate(key),
+        _ => abbreviate(key).into(),
     }
 }
 

@@ -48,6 +48,8 @@ mod search;
 mod transactions;
 mod view;
 
+use seedbed_text::{Text, text};
+
 pub use access::{Access, tagged, untagged};
 pub use anomaly::{AnomalyKind, Dependency, DependencyKind, IsolationAnomaly, Names};
 pub use level::{CATALOG, IsolationLevel};
@@ -67,7 +69,7 @@ const NONE: u32 = u32::MAX;
 ///
 /// # Errors
 /// Returns the reason, as a clause, if an operation is not a transaction.
-pub fn check_history(history: &History, budget: Budget) -> Result<IsolationReport, String> {
+pub fn check_history(history: &History, budget: Budget) -> Result<IsolationReport, Text> {
     Ok(Transactions::of(history)?.check(IsolationLevel::ALL, Order::RealTime, budget))
 }
 
@@ -91,7 +93,7 @@ fn check(question: &Question<'_>, level: IsolationLevel) -> Result<Ruling, Unsup
     let report = transactions.check(&[level], setting.order, setting.budget);
     let finding = match report.verdict(level) {
         LevelVerdict::Holds => Finding::Holds,
-        LevelVerdict::Undecided(reason) => Finding::Undecided(reason.clone()),
+        LevelVerdict::Undecided(reason) => Finding::Undecided(reason.clone().into()),
         &LevelVerdict::Violated(index) => Finding::Violated {
             first: Box::new(witness(history, &report.anomalies[index])),
             count: report.anomalies[index].count,
@@ -131,7 +133,7 @@ fn witness(history: &History, anomaly: &IsolationAnomaly) -> Witness {
         } else {
             anomaly.title()
         };
-    let summary = format!("{title} in {}", names.join(", "));
+    let summary = text!("{title} in {}", names.join(", "));
     let readers = anomaly.evidence().split_off(operations.len());
     operations.splice(0..0, readers);
     let mut by_start = operations.clone();
@@ -149,13 +151,13 @@ pub fn transaction_name(history: &History, id: OperationId) -> String {
 }
 
 /// Describes a transaction by its name, its statements and its outcome.
-pub fn describe_transaction(history: &History, id: OperationId) -> String {
+pub fn describe_transaction(history: &History, id: OperationId) -> Text {
     let operation = history.operation(id);
     let key = story::object(operation);
     let request = match &operation.function {
-        Function::Execute(text) => format!("runs `{}`", one_line(text)),
-        Function::Write(value) => format!("writes {key} = {}", story::abbreviate(value)),
-        other => format!("{}s {key}", other.name()),
+        Function::Execute(text) => text!("runs `{}`", one_line(text)),
+        Function::Write(value) => text!("writes {key} = {}", story::abbreviate(value)),
+        other => text!("{}s {key}", other.name()),
     };
     let outcome = match operation
         .completed
@@ -163,28 +165,28 @@ pub fn describe_transaction(history: &History, id: OperationId) -> String {
         .map(|it| (&it.completion, it.at))
     {
         Some((Completion::Ok(Some(result)), at)) => {
-            format!("it gets {} and commits at {at}", one_line(result))
+            text!("it gets {} and commits at {at}", one_line(result))
         }
         Some((Completion::Ok(None), at)) if !operation.is_update() && !operation.executes() => {
-            format!("it gets nothing at {at}")
+            text!("it gets nothing at {at}")
         }
-        Some((Completion::Ok(None), at)) => format!("it commits at {at}"),
+        Some((Completion::Ok(None), at)) => text!("it commits at {at}"),
         Some((Completion::Fail(reason), at)) if &**reason == "refused" => {
-            format!("it rolls back at {at}")
+            text!("it rolls back at {at}")
         }
-        Some((Completion::Fail(_), at)) => format!("it aborts at {at}"),
+        Some((Completion::Fail(_), at)) => text!("it aborts at {at}"),
         Some((Completion::Info(reason), at)) => {
-            format!("its outcome is unknown at {at} ({reason})")
+            text!("its outcome is unknown at {at} ({reason})")
         }
-        None => "it gets no answer".to_owned(),
+        None => "it gets no answer".into(),
     };
-    format!("{} {request}; {outcome}", transaction_name(history, id))
+    text!("{} {request}; {outcome}", transaction_name(history, id))
 }
 
 /// Returns the line of a witness that introduces a transaction.
-pub(super) fn introduce(history: &History, id: OperationId) -> String {
-    let began = story::clock(history.operation(id).invoked_at);
-    format!("{began}  {}", describe_transaction(history, id))
+pub(super) fn introduce(history: &History, id: OperationId) -> Text {
+    let began = Text::date(history.operation(id).invoked_at);
+    text!("{began}  {}", describe_transaction(history, id))
 }
 
 /// Joins statements or results on one line, without padding, and truncates them if they are long.

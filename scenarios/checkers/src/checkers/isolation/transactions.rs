@@ -315,7 +315,7 @@ impl Transactions {
     pub(super) fn show(&self, value: u32) -> String {
         match &self.values[value as usize].shown {
             Value::Null => "nothing".to_owned(),
-            value => story::abbreviate(value),
+            value => story::abbreviate(value).into(),
         }
     }
 

@@ -20,6 +20,8 @@
 //!   c   ├───┤ ├──┤  ┊ ├────┤ ├─────┤       … so the hard part of c is never searched
 //! ```
 
+use seedbed_text::Text;
+
 use crate::history::{OperationId, Place};
 
 use super::explain::{CulpritLimits, find_culprit};
@@ -42,7 +44,7 @@ pub(super) struct KeyViolations {
     pub(super) count: u64,
     /// The reason, if any, why a violation or an earlier violation could not be ruled out for some
     /// key.
-    pub(super) unclear: Option<String>,
+    pub(super) unclear: Option<Text>,
 }
 
 /// Checks each key as far as is needed to find the earliest violation.
@@ -110,7 +112,7 @@ impl KeySearch<'_, '_> {
             Decision::Holds => {}
             Decision::Violated => self.record_violation(key, share.saturating_mul(GROWTH)),
             Decision::Undecided(reason) => {
-                self.falls.unclear.get_or_insert(reason);
+                self.falls.unclear.get_or_insert(reason.into());
                 return true;
             }
         }

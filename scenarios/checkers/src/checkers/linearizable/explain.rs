@@ -1,6 +1,8 @@
 //! Explanations of a violation, which identify the offending operation and the results that it
 //! could have returned.
 
+use seedbed_text::{Text, text};
+
 use crate::checkers::Witness;
 use crate::checkers::story::{Clock, StoryFormat, describe_in_story, noun, object, user, values};
 use crate::history::{Function, History, Operation, OperationId, Place, Value};
@@ -194,7 +196,7 @@ pub(in crate::checkers) fn witness(
         .flat_map(values)
         .chain(impossible.legal.iter().flatten());
     let format = &StoryFormat::new(Clock::Times, shown);
-    let mut story: Vec<String> = operations
+    let mut story: Vec<Text> = operations
         .iter()
         .map(|&id| describe_in_story(history, id, format))
         .collect();
@@ -269,9 +271,9 @@ fn summary(
     impossible: &Impossible,
     by: Precedence,
     format: &StoryFormat<'_>,
-) -> String {
+) -> Text {
     let instead = instead(impossible, culprit, by, format);
-    format!("{}, {instead}", did(culprit, format))
+    text!("{}, {instead}", did(culprit, format))
 }
 
 fn why(
@@ -279,32 +281,32 @@ fn why(
     impossible: &Impossible,
     by: Precedence,
     format: &StoryFormat<'_>,
-) -> String {
+) -> Text {
     let order = match by {
         Precedence::RealTime => {
             "in which every operation takes effect between its beginning and its end"
         }
         Precedence::Session => "that keeps the order of every session",
     };
-    format!(
+    text!(
         "The earlier operations have an order {order}, but with the last one there is none: {}.",
         summary(culprit, impossible, by, format)
     )
 }
 
 /// Describes an operation and its result, for example `ann reads x and gets "1"`.
-fn did(operation: &Operation, format: &StoryFormat<'_>) -> String {
+fn did(operation: &Operation, format: &StoryFormat<'_>) -> Text {
     let who = user(operation);
     let key = object(operation);
     let got = format.quote_or_nothing(operation.returned());
     match &operation.function {
-        Function::Read => format!("{who} reads {key} and gets {got}"),
-        Function::Dequeue => format!("{who} dequeues from {key} and gets {got}"),
-        Function::Contains(element) => format!(
+        Function::Read => text!("{who} reads {key} and gets {got}"),
+        Function::Dequeue => text!("{who} dequeues from {key} and gets {got}"),
+        Function::Contains(element) => text!(
             "{who} asks whether {key} contains {} and gets {got}",
             format.quote_or_nothing(Some(element))
         ),
-        Function::CompareAndSet { expected, .. } => format!(
+        Function::CompareAndSet { expected, .. } => text!(
             "{who}'s compare-and-set {} {} in {key}",
             if operation.is_fail() {
                 "does not find"
@@ -313,7 +315,7 @@ fn did(operation: &Operation, format: &StoryFormat<'_>) -> String {
             },
             format.quote_or_nothing(expected.as_ref()),
         ),
-        _ => format!("{who}'s {} on {key} succeeds", noun(operation)),
+        _ => text!("{who}'s {} on {key} succeeds", noun(operation)),
     }
 }
 
@@ -323,8 +325,8 @@ fn instead(
     culprit: &Operation,
     by: Precedence,
     format: &StoryFormat<'_>,
-) -> String {
-    let mut possible: Vec<String> = impossible
+) -> Text {
+    let mut possible: Vec<Text> = impossible
         .legal
         .iter()
         .map(|value| format.quote_or_nothing(value.as_ref()))
@@ -339,22 +341,22 @@ fn instead(
     }
     let Some(last) = possible.pop() else {
         return match by {
-            Precedence::RealTime => "which no order of the operations explains".to_owned(),
+            Precedence::RealTime => "which no order of the operations explains".into(),
             Precedence::Session => {
-                "which no order of the operations shared by all sessions explains".to_owned()
+                "which no order of the operations shared by all sessions explains".into()
             }
         };
     };
     let listed = if possible.is_empty() {
         last
     } else {
-        format!("{} or {last}", possible.join(", "))
+        text!("{} or {last}", Text::join(&possible, ", "))
     };
     let held = matches!(culprit.function, Function::CompareAndSet { .. });
     match (impossible.is_all, held) {
-        (true, false) => format!("where only {listed} was possible"),
-        (true, true) => format!("which could hold only {listed}"),
-        (false, false) => format!("where {listed}, for example, was possible"),
-        (false, true) => format!("which could hold {listed}, for example"),
+        (true, false) => text!("where only {listed} was possible"),
+        (true, true) => text!("which could hold only {listed}"),
+        (false, false) => text!("where {listed}, for example, was possible"),
+        (false, true) => text!("which could hold {listed}, for example"),
     }
 }

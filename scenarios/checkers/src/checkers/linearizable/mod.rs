@@ -89,6 +89,8 @@ mod search;
 mod tests;
 mod zones;
 
+use seedbed_text::Text;
+
 pub(super) use explain::{CulpritLimits, explain, witness};
 pub(super) use item::{Duty, Item, without_unneeded_updates};
 pub(super) use judge::{Decision, Judge, Kept, Precedence};
@@ -117,7 +119,7 @@ pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let mut judge = Judge::new(question.history, question.setting)?;
     if question.setting.order == Order::Session {
         let reason = "the history has only the order of its sessions, and this is about real time";
-        return Ok(undecided(reason.to_owned(), 0));
+        return Ok(undecided(reason.into(), 0));
     }
     let keys = by_key(&judge);
     let keys: Vec<&Kept> = keys.iter().map(Vec::as_slice).collect();
@@ -137,7 +139,7 @@ pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 }
 
 /// Returns an undecided ruling with the given reason.
-pub(super) fn undecided(reason: String, states: u64) -> Ruling {
+pub(super) fn undecided(reason: Text, states: u64) -> Ruling {
     Ruling {
         finding: Finding::Undecided(reason),
         states,

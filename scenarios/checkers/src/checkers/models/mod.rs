@@ -312,6 +312,6 @@ fn initial_of<'a, T: Default>(
 /// Returns a clause that describes a value of the wrong shape, such as
 /// `a counter's read returns a number, and not "a"`.
 fn wrong_shape(what: &str, expected: &str, value: Option<&Value>) -> String {
-    let found = super::story::quote_or_nothing(value);
+    let found = String::from(super::story::quote_or_nothing(value));
     format!("{what} {expected}, not {found}")
 }

@@ -86,7 +86,7 @@ pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     };
     match decision {
         Decision::Holds => Ok(Ruling::from_witnesses(Vec::new(), judge.states)),
-        Decision::Undecided(reason) => Ok(undecided(reason, judge.states)),
+        Decision::Undecided(reason) => Ok(undecided(reason.into(), judge.states)),
         Decision::Violated => {
             // The search for the culprit should cost about as much as the verdict did.
             let events = until.min(question.history.end()).0;

@@ -1,6 +1,7 @@
 //! Forced edges, which record that one update must have been arbitrated before another.
 
 use seedbed_ordered::{SortSlice, SortedMap};
+use seedbed_text::text;
 
 use crate::checkers::Witness;
 use crate::checkers::acts::{ActId, Acts, Graph, Source, Why};
@@ -217,32 +218,32 @@ impl<'a> Forced<'a> {
         };
         let (summary, reason) = if by != update {
             (
-                format!(" after seeing {what}"),
-                format!("the session had already seen {what}, so it had to stay visible"),
+                text!(" after seeing {what}"),
+                text!("the session had already seen {what}, so it had to stay visible"),
             )
         } else if writer.session == reader.session {
             (
-                format!(", despite {}", their_own(writer)),
-                format!(
+                text!(", despite {}", their_own(writer)),
+                text!(
                     "{} came from the same session and ended before the read began, so it had to be visible",
                     quote_update(writer)
                 ),
             )
         } else {
             (
-                format!(", missing {}", quote_update(writer)),
-                format!("{} had to be visible by then", quote_update(writer)),
+                text!(", missing {}", quote_update(writer)),
+                text!("{} had to be visible by then", quote_update(writer)),
             )
         };
-        let got = format!(
+        let got = text!(
             "{} read {} and got {}",
             user(reader),
             object(reader),
             quote_option(reader.returned())
         );
-        let why = format!("{reason}, but the read shows neither it nor anything newer");
+        let why = text!("{reason}, but the read shows neither it nor anything newer");
         let pattern = pattern_witness(history, acts, &[update, by, read], &why, self.guarantee);
-        let summary = format!("{got}{summary}");
+        let summary = text!("{got}{summary}");
         self.found.push(Witness::new(
             history,
             pattern.operations,

@@ -37,6 +37,8 @@
 //! its endpoints, which is abandoned if it grows too long. When a guarantee is violated, the
 //! whole-history checker runs once to produce the proof.
 
+use seedbed_text::{Text, text};
+
 use crate::checkers::per_session::PerSession;
 use crate::checkers::story::{object, user};
 use crate::checkers::{
@@ -98,7 +100,7 @@ struct Live {
     check: Check,
     rule: Rule,
     /// The reason, if any, why no verdict can be given until the end of the run.
-    unclear: Option<String>,
+    unclear: Option<Text>,
     has_circle: bool,
     /// The reads that returned a value that was never written.
     from_nowhere: Vec<OperationId>,
@@ -222,13 +224,13 @@ impl OnlineChecker for Live {
 
     fn unclear(&self, _: &History) -> Option<Unclear> {
         if let Some(reason) = &self.unclear {
-            return Some(Unclear::Altogether(format!(
+            return Some(Unclear::Altogether(text!(
                 "{reason}; it is checked at the end"
             )));
         }
         (self.ambiguous > 0).then(|| {
             let reason = "a read that found nothing may have seen any delete; the end will tell";
-            Unclear::WhetherItHolds(reason.to_owned())
+            Unclear::WhetherItHolds(reason.into())
         })
     }
 
@@ -273,7 +275,7 @@ impl Live {
         self.has_circle || self.from_refused || !self.from_nowhere.is_empty() || self.missed > 0
     }
 
-    fn give_up(&mut self, reason: impl Into<String>) {
+    fn give_up(&mut self, reason: impl Into<Text>) {
         self.unclear = Some(reason.into());
     }
 
@@ -307,7 +309,7 @@ impl Live {
         let session = self.session(operation.session);
         // A cycle is permanent, so there is no need to give up once one has been found.
         if session.is_busy && !has_circle {
-            self.give_up(format!("{} does several things at once", user(operation)));
+            self.give_up(text!("{} does several things at once", user(operation)));
             return;
         }
         session.is_busy = true;
@@ -325,14 +327,14 @@ impl Live {
                 if let Some(write) = repeated_write.filter(|&write| write <= operation.id) {
                     self.give_up(repeated(history, write));
                 } else if self.from_nowhere.iter().any(is_late) {
-                    self.give_up(format!(
+                    self.give_up(text!(
                         "{} was read before anybody wrote it",
                         object(operation)
                     ));
                 }
             }
             Function::Delete => self.on_key(history.key_id(operation.id), |key| key.deletes += 1),
-            other => self.give_up(format!("{} is not a register operation", other.name())),
+            other => self.give_up(text!("{} is not a register operation", other.name())),
         }
         *self.update(operation.id) = Update {
             before,

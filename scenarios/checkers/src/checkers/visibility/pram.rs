@@ -34,7 +34,7 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
     let states = acts.all.len() as u64;
     let mut clocks = match Clocks::new(acts, bytes) {
         Ok(clocks) => clocks,
-        Err(reason) => return (Err(reason), states),
+        Err(reason) => return (Err(reason.into()), states),
     };
     let mut causes = Graph::new(acts, |_| true);
     let mut forced = Forced::new(history, acts, GUARANTEE);

@@ -210,7 +210,8 @@ pub fn retell(question: &Question<'_>, found: &Witness, clock: Clock<'_>) -> Wit
             .iter()
             .map(|&id| tell(question.history, id)),
     );
-    let fingerprints = Fingerprints::of(question.history, &found.operations, &lines);
+    let fingerprints =
+        Fingerprints::of(question.history, &found.operations, &lines).unwrap_or_default();
     for &id in &found.operations {
         let told = fingerprints.remove_unneeded(&tell(question.history, id));
         for line in found.story.iter_mut().filter(|line| **line == told) {

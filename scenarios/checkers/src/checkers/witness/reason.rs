@@ -6,6 +6,7 @@
 //! reason applies, the report states only what was proved: that no order explains these operations.
 
 use seedbed_ordered::SortedSet;
+use seedbed_text::{Text, text};
 
 use crate::checkers::story::{StoryFormat, noun, object, user};
 use crate::checkers::unwritten::{failed_reason, sibling_writes, siblings_reason};
@@ -29,7 +30,7 @@ pub(super) struct Explanation<'a> {
 impl Explanation<'_> {
     /// Returns a one-line summary of what the culprit did and what its result should have been. A
     /// checker's own summary is kept if it starts with the user's name.
-    pub(super) fn summary(&self) -> String {
+    pub(super) fn summary(&self) -> Text {
         let (culprit, format) = (self.culprit(), self.format);
         let who = user(culprit);
         if let Some(own) = self.own_witness()
@@ -40,49 +41,47 @@ impl Explanation<'_> {
         let key = object(culprit);
         let got = format.quote_or_nothing(culprit.returned());
         let did = match &culprit.function {
-            Function::Read => format!("{who} read {key} and got {got}"),
+            Function::Read => text!("{who} read {key} and got {got}"),
             Function::Contains(element) => {
                 let element = format.quote(element);
-                format!("{who} asked whether {key} contains {element} and got {got}")
+                text!("{who} asked whether {key} contains {element} and got {got}")
             }
-            Function::Dequeue => format!("{who} dequeued from {key} and got {got}"),
-            Function::CompareAndSet { expected, new } => format!(
+            Function::Dequeue => text!("{who} dequeued from {key} and got {got}"),
+            Function::CompareAndSet { expected, new } => text!(
                 "{who}'s compare-and-set of {key} from {} to {} succeeded",
                 format.quote_or_nothing(expected.as_ref()),
                 format.quote(new)
             ),
-            _ => format!("{who}'s {} on {key} succeeded", noun(culprit)),
+            _ => text!("{who}'s {} on {key} succeeded", noun(culprit)),
         };
         let at = ended(self.question.history, culprit.id, format);
         match self.expected() {
-            Some(expected) => format!("{did} at {at}; it should have {expected}"),
-            None => format!("{did} at {at}, which is not a legal result"),
+            Some(expected) => text!("{did} at {at}; it should have {expected}"),
+            None => text!("{did} at {at}, which is not a legal result"),
         }
     }
 
     /// Returns the lines that follow the list of operations in a report. They explain why the
     /// operations are not legal and what would have been legal.
-    pub(super) fn reasons(&self) -> Vec<String> {
+    pub(super) fn reasons(&self) -> Vec<Text> {
         let mut lines = origins(self.question.history, self.core, self.format);
         if !self.core.is_minimal {
-            lines.push(
-                "The budget ran out, so some of these operations may be irrelevant.".to_owned(),
-            );
+            lines.push("The budget ran out, so some of these operations may be irrelevant.".into());
         }
-        let own: &[String] = self
+        let own: &[Text] = self
             .own_witness()
             .and_then(|it| it.story.get(it.operations.len()..))
             .unwrap_or_default();
         let (result, expected) = (self.result(), self.expected());
         if own.is_empty() {
             let reason = self.reason().unwrap_or_else(|| self.no_order());
-            let expected = expected.map_or_else(String::new, |it| format!(". It should have {it}"));
+            let expected = expected.map_or_else(Text::new, |it| text!(". It should have {it}"));
             let guarantee = self.guarantee;
-            lines.push(format!(
+            lines.push(text!(
                 "{result}, but {reason}{expected}: {guarantee} is violated."
             ));
         } else {
-            lines.extend(expected.map(|it| format!("{result}; it should have {it}.")));
+            lines.extend(expected.map(|it| text!("{result}; it should have {it}.")));
             lines.extend_from_slice(own);
         }
         lines
@@ -101,7 +100,7 @@ impl Explanation<'_> {
     }
 
     /// Describes the culprit's result, for example `The read returned 2`.
-    fn result(&self) -> String {
+    fn result(&self) -> Text {
         let (history, culprit) = (self.question.history, self.culprit());
         let noun = noun(culprit);
         let mut others = self.core.operations.iter().rev().skip(1);
@@ -110,23 +109,23 @@ impl Explanation<'_> {
         match &culprit.function {
             Function::CompareAndSet { expected, .. } => {
                 let expected = self.format.quote_or_nothing(expected.as_ref());
-                format!("{the} {noun} found {expected}")
+                text!("{the} {noun} found {expected}")
             }
             Function::Read | Function::Contains(_) | Function::Dequeue => {
                 let got = self.format.quote_or_nothing(culprit.returned());
-                format!("{the} {noun} returned {got}")
+                text!("{the} {noun} returned {got}")
             }
-            _ => format!("{the} {noun} succeeded"),
+            _ => text!("{the} {noun} succeeded"),
         }
     }
 
     /// Describes what the culprit should have done, if that is known, for example `returned 1 or 4`
     /// or `failed`.
-    fn expected(&self) -> Option<String> {
+    fn expected(&self) -> Option<Text> {
         if matches!(self.culprit().function, Function::CompareAndSet { .. }) {
-            return Some("failed".to_owned());
+            return Some("failed".into());
         }
-        let values: Vec<String> = self
+        let values: Vec<Text> = self
             .core
             .legal
             .iter()
@@ -134,14 +133,14 @@ impl Explanation<'_> {
             .collect();
         let values = match values.split_last()? {
             (last, []) => last.clone(),
-            (last, others) => format!("{} or {last}", others.join(", ")),
+            (last, others) => text!("{} or {last}", Text::join(others, ", ")),
         };
         let such_as = if self.core.more_legal {
             "another value, such as "
         } else {
             ""
         };
-        Some(format!("returned {such_as}{values}"))
+        Some(text!("returned {such_as}{values}"))
     }
 
     /// Returns the order that the guarantee must respect.
@@ -152,15 +151,15 @@ impl Explanation<'_> {
         self.question.setting.order
     }
 
-    fn no_order(&self) -> String {
+    fn no_order(&self) -> Text {
         let order = match self.order() {
             Order::RealTime => "real time",
             Order::Session => "each session's order",
         };
         match self.core.operations.len() {
-            1 => "no other operation can have produced that result".to_owned(),
+            1 => "no other operation can have produced that result".into(),
             count => {
-                format!(
+                text!(
                     "no order of these {count} operations that respects {order} gives their results"
                 )
             }
@@ -168,7 +167,7 @@ impl Explanation<'_> {
     }
 
     /// Explains what happened to the value that the culprit saw, if there is a simple explanation.
-    fn reason(&self) -> Option<String> {
+    fn reason(&self) -> Option<Text> {
         let Self {
             question,
             core,
@@ -209,7 +208,7 @@ const ORIGINS_MAX: usize = 4;
 
 /// Describes the origins of values that a `Core` reads but does not write, for example
 /// `(2 was written by process 1 at line 7.)`
-fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<String> {
+fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<Text> {
     let mut seen = Vec::new();
     for &id in &core.operations {
         let operation = history.operation(id);
@@ -248,14 +247,14 @@ fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<Stri
         let began = history.operation(first);
         let at = format.name(began.invoked_at, history.invoked(first));
         let how_often = match sources.len() {
-            1 => format!("by {} at {at}", user(began)),
-            count => format!("{count} times, first at {at}"),
+            1 => text!("by {} at {at}", user(began)),
+            count => text!("{count} times, first at {at}"),
         };
         let put = match began.function {
             Function::Enqueue(_) => "enqueued",
             _ => "written",
         };
-        lines.push(format!(
+        lines.push(text!(
             "({} was {put} {how_often}.)",
             format.quote_or_nothing(Some(value))
         ));
@@ -263,7 +262,7 @@ fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<Stri
     lines
 }
 
-fn ended(history: &History, id: OperationId, format: &StoryFormat<'_>) -> String {
+fn ended(history: &History, id: OperationId, format: &StoryFormat<'_>) -> Text {
     let operation = history.operation(id);
     let began = (operation.invoked_at, history.invoked(id));
     let end = operation.completed.as_ref().map(|completed| completed.at);
@@ -273,16 +272,16 @@ fn ended(history: &History, id: OperationId, format: &StoryFormat<'_>) -> String
 
 /// Explains a lock violation, in which a lock was acquired while another user held it or released
 /// by a session that did not hold it.
-fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<String> {
+fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<Text> {
     let culprit = history.operation(core.culprit());
     match (&culprit.function, &core.operations[..]) {
-        (Function::Release, [_]) => Some("the session did not hold the lock".to_owned()),
+        (Function::Release, [_]) => Some("the session did not hold the lock".into()),
         (Function::Release, &[first, _])
             if history.operation(first).function == Function::Release
                 && history.operation(first).session == culprit.session =>
         {
             let at = ended(history, first, format);
-            Some(format!("the session had already released the lock at {at}"))
+            Some(text!("the session had already released the lock at {at}"))
         }
         (Function::Acquire, &[first, _])
             if history.operation(first).function == Function::Acquire =>
@@ -291,7 +290,7 @@ fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<
                 user(history.operation(first)),
                 ended(history, first, format),
             );
-            Some(format!("{who} had held the lock since {at}"))
+            Some(text!("{who} had held the lock since {at}"))
         }
         _ => None,
     }
@@ -360,7 +359,7 @@ impl SeenValue<'_> {
     }
 
     /// Explains the violation if the value had not been written yet.
-    fn not_yet(&self, format: &StoryFormat<'_>) -> Option<String> {
+    fn not_yet(&self, format: &StoryFormat<'_>) -> Option<Text> {
         if self.is_initial() {
             return None;
         }
@@ -371,13 +370,13 @@ impl SeenValue<'_> {
                 && self.question.setting.initial_state == InitialState::Any
             {
                 let initial = format.quote_or_nothing(initial);
-                return Some(format!(
+                return Some(text!(
                     "nobody ever wrote {value}, and the initial value was {initial}"
                 ));
             }
             return Some(match self.saw {
-                None => "nothing had deleted the initial value".to_owned(),
-                Some(_) => format!("nobody ever wrote {value}"),
+                None => "nothing had deleted the initial value".into(),
+                Some(_) => text!("nobody ever wrote {value}"),
             });
         };
         if !self
@@ -388,14 +387,14 @@ impl SeenValue<'_> {
             return None;
         }
         let began = format.name(history.operation(first).invoked_at, history.invoked(first));
-        Some(format!(
+        Some(text!(
             "{value} was first written at {began}, after the {} had ended",
             noun(self.culprit)
         ))
     }
 
     /// Explains the violation if another update replaced the value before the culprit began.
-    fn replaced(&self, format: &StoryFormat<'_>) -> Option<String> {
+    fn replaced(&self, format: &StoryFormat<'_>) -> Option<Text> {
         let history = self.question.history;
         let others = self.others();
         let by = others.into_iter().find(|&id| {
@@ -406,7 +405,7 @@ impl SeenValue<'_> {
         })?;
         let new = format.quote_or_nothing(history.operation(by).written());
         let at = ended(history, by, format);
-        Some(format!(
+        Some(text!(
             "{} no later than {at}, {}",
             self.gave_way_to(&new, format),
             self.before_it_began()
@@ -414,7 +413,7 @@ impl SeenValue<'_> {
     }
 
     /// Explains the violation if a newer value had been observed before the culprit began.
-    fn passed_by(&self, format: &StoryFormat<'_>) -> Option<String> {
+    fn passed_by(&self, format: &StoryFormat<'_>) -> Option<Text> {
         let history = self.question.history;
         let seen = self.others().into_iter().find(|&id| {
             let operation = history.operation(id);
@@ -427,7 +426,7 @@ impl SeenValue<'_> {
         let operation = history.operation(seen);
         let new = format.quote_or_nothing(sight(operation).flatten());
         let (who, at) = (user(operation), ended(history, seen, format));
-        Some(format!(
+        Some(text!(
             "{}, as {who} saw at {at}, {}",
             self.gave_way_to(&new, format),
             self.before_it_began()
@@ -436,7 +435,7 @@ impl SeenValue<'_> {
 
     /// Explains the violation if the only other operation is a successful compare-and-set that
     /// expected the same value.
-    fn rival(&self) -> Option<String> {
+    fn rival(&self) -> Option<Text> {
         let &[other, _] = &self.core.operations[..] else {
             return None;
         };
@@ -446,17 +445,17 @@ impl SeenValue<'_> {
             && other.key == self.culprit.key
             && sight(other) == Some(self.saw);
         is_rival.then(|| {
-            format!(
+            text!(
                 "so did {}'s, and whichever came first changed the value",
                 user(other)
             )
         })
     }
 
-    fn before_it_began(&self) -> String {
+    fn before_it_began(&self) -> Text {
         match self.order {
-            Order::RealTime => format!("before this {} began", noun(self.culprit)),
-            Order::Session => "earlier in the same session".to_owned(),
+            Order::RealTime => text!("before this {} began", noun(self.culprit)),
+            Order::Session => "earlier in the same session".into(),
         }
     }
 
@@ -472,12 +471,12 @@ impl SeenValue<'_> {
     }
 
     /// Describes the replacement of the value, for example `2 had replaced 1`.
-    fn gave_way_to(&self, new: &str, format: &StoryFormat<'_>) -> String {
+    fn gave_way_to(&self, new: &Text, format: &StoryFormat<'_>) -> Text {
         let old = format.quote_or_nothing(self.saw);
-        match new {
-            "nothing" => format!("{old} had been deleted"),
-            _ if self.saw.is_none() => format!("{new} had been written"),
-            _ => format!("{new} had replaced {old}"),
+        match new.as_str() {
+            "nothing" => text!("{old} had been deleted"),
+            _ if self.saw.is_none() => text!("{new} had been written"),
+            _ => text!("{new} had replaced {old}"),
         }
     }
 

@@ -1,6 +1,8 @@
 //! A counter, whose final value must be the sum of the acknowledged additions and of any subset of
 //! the additions with an unknown outcome.
 
+use seedbed_text::{Text, text};
+
 use super::{end, finals, first_of, node, requiring_finals, up_to_finals, witness};
 use crate::checkers::story::counted;
 use crate::checkers::{Finding, Question, Ruling, Unsupported};
@@ -37,19 +39,19 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let ruling = first_of(wrong, |(read, value)| {
         let sure = acknowledged().count();
         let unsure = match additions.len() - sure {
-            0 => String::new(),
-            count => format!(
+            0 => Text::new(),
+            count => text!(
                 " No choice among {} with an unknown outcome explains the difference.",
                 counted(count, "addition")
             ),
         };
-        let conclusion = format!(
+        let conclusion = text!(
             "After {}, the counter should be {sum}.{unsure}",
             counted(sure, "acknowledged addition")
         );
         let listed = additions.iter().rev().take(SHOWN_MAX);
         let shown = Vec::from_iter(listed.map(|(it, _)| *it).chain([read]));
-        let summary = format!("{} ends with {value} instead of {sum}", node(read));
+        let summary = text!("{} ends with {value} instead of {sum}", node(read));
         witness(history, &shown, summary, &conclusion)
     });
     if ruling.finding != Finding::Holds {
@@ -76,11 +78,11 @@ fn impossible_reads(history: &History, additions: &[(&Operation, i128)]) -> Ruli
         (!(low..=high).contains(&value)).then_some((read, value, low, high))
     });
     first_of(wrong, |(read, value, low, high)| {
-        let summary = format!(
+        let summary = text!(
             "{} returned {value}, which no additions explain",
             node(read)
         );
-        let conclusion = format!("The additions that had begun allow only {low} to {high}.");
+        let conclusion = text!("The additions that had begun allow only {low} to {high}.");
         witness(history, &[read], summary, &conclusion)
     })
 }

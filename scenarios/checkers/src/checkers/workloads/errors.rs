@@ -13,6 +13,7 @@
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
+use seedbed_text::{Text, text};
 
 use super::{ABSENT_KEY, OTHER_VALUE, end, failure, first_of, witness};
 use crate::checkers::{Question, Ruling, Unsupported};
@@ -63,7 +64,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         .operations()
         .filter_map(|it| Some((it, registers.get(&*it.key)?.refute(it)?)));
     Ok(first_of(wrong, |(refused, (proof, fact))| {
-        let summary = format!(
+        let summary = text!(
             "a compare-and-set was refused although {} {fact}",
             refused.key
         );
@@ -116,7 +117,7 @@ impl<'a> Register<'a> {
     }
 
     /// Returns an operation that contradicts an error, and the fact that it shows.
-    fn refute(&self, refused: &Operation) -> Option<(&'a Operation, String)> {
+    fn refute(&self, refused: &Operation) -> Option<(&'a Operation, Text)> {
         let Function::CompareAndSet {
             expected: Some(expected),
             ..
@@ -126,7 +127,7 @@ impl<'a> Register<'a> {
         };
         let is_earlier = |it: &&Operation| end(it) < refused.invoked_at;
         match failure(refused)? {
-            ABSENT_KEY => Some((self.first.filter(is_earlier)?, "existed".to_owned())),
+            ABSENT_KEY => Some((self.first.filter(is_earlier)?, "existed".into())),
             OTHER_VALUE => {
                 let (sightings, until) = (self.values.get(expected)?, end(refused));
                 let begun = &self.latest[..self.latest.partition_point(|it| it.0 <= until)];
@@ -136,7 +137,7 @@ impl<'a> Register<'a> {
                         .any(|(shown, value)| value != expected && shown >= sightings.last_start);
                 let proof = sightings.first.filter(is_earlier)?;
                 (sightings.last_start > until || !may_be_replaced)
-                    .then(|| (proof, format!("held {expected}")))
+                    .then(|| (proof, text!("held {expected}")))
             }
             _ => None,
         }

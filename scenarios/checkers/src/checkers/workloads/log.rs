@@ -7,6 +7,7 @@
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
+use seedbed_text::{Text, text};
 
 use super::{end, first_of, node, requiring_finals, succeeded, witness, words};
 use crate::checkers::{Question, Ruling, Unsupported};
@@ -23,7 +24,7 @@ struct Poll<'a> {
 
 struct Violation<'a> {
     operations: Vec<&'a Operation>,
-    summary: String,
+    summary: Text,
     rule: &'static str,
 }
 
@@ -56,7 +57,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
                 && offset < before
             {
                 let summary =
-                    format!("a send to key {key} got offset {offset} after offset {before}");
+                    text!("a send to key {key} got offset {offset} after offset {before}");
                 logs.report(
                     &[earlier, operation],
                     summary,
@@ -77,7 +78,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
                 .get(&(poll.key, message))
                 .is_none_or(|it| it.invoked_at > end(poll.operation))
             {
-                let summary = format!("key {} holds {message}, which was never sent", poll.key);
+                let summary = text!("key {} holds {message}, which was never sent", poll.key);
                 let rule = "No client had sent this message to this key, or its request failed.";
                 logs.report(&[poll.operation], summary, rule);
             }
@@ -97,7 +98,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 }
 
 impl<'a> Logs<'a> {
-    fn report(&mut self, operations: &[&'a Operation], summary: String, rule: &'static str) {
+    fn report(&mut self, operations: &[&'a Operation], summary: Text, rule: &'static str) {
         self.violations.push(Violation {
             operations: operations.to_vec(),
             summary,
@@ -109,11 +110,11 @@ impl<'a> Logs<'a> {
         let (held, holder) = *self.messages.entry((key, offset)).or_insert((message, by));
         let (place, placer) = *self.offsets.entry((key, message)).or_insert((offset, by));
         if held != message {
-            let summary = format!("offset {offset} of key {key} holds both {held} and {message}");
+            let summary = text!("offset {offset} of key {key} holds both {held} and {message}");
             let rule = "All nodes must agree on the message at each offset.";
             self.report(&[holder, by], summary, rule);
         } else if place != offset {
-            let summary = format!("{message} is at offsets {place} and {offset} of key {key}");
+            let summary = text!("{message} is at offsets {place} and {offset} of key {key}");
             self.report(&[placer, by], summary, "A message must have one offset.");
         }
     }
@@ -124,14 +125,14 @@ impl<'a> Logs<'a> {
         let (node, mut next) = (node(operation), poll.from);
         for &(offset, _) in &poll.entries {
             if offset < next {
-                let summary = format!(
+                let summary = text!(
                     "{node} returned offset {offset} of key {key} where at least {next} was due"
                 );
                 let rule = "A poll must return ascending offsets, starting at the requested one.";
                 return self.report(&[operation], summary, rule);
             }
             if let Some((skipped, by)) = self.first_entry(key, next).filter(|it| it.0 < offset) {
-                let summary = format!(
+                let summary = text!(
                     "{node} returned offset {offset} of key {key}, but skipped offset {skipped}"
                 );
                 let rule = "The consumer continues after the gap, so it never gets that message.";
@@ -145,7 +146,7 @@ impl<'a> Logs<'a> {
                 .range((key, next)..=(key, i64::MAX))
                 .find(|(_, it)| verb == "drain" || sent(it.1).is_some())
         {
-            let summary = format!("offset {lost} of key {key} is missing from {node} at the end");
+            let summary = text!("offset {lost} of key {key} is missing from {node} at the end");
             let rule = "The final polls continued until nothing more arrived, but never got it.";
             self.report(&[by, operation], summary, rule);
         }
@@ -180,7 +181,7 @@ impl<'a> Logs<'a> {
                 let limit = steps[..steps.partition_point(|it| it.0 <= end(list))].last();
                 let skipped = self.first_entry(key, limit.map_or(0, |it| it.1.saturating_add(1)));
                 if let Some((skipped, by)) = skipped.filter(|it| it.0 < offset) {
-                    let summary = format!(
+                    let summary = text!(
                         "{} lists offset {offset} of key {key} as committed, but no client had committed offset {skipped}",
                         node(list)
                     );

@@ -19,10 +19,11 @@ mod set;
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::Instant;
+use seedbed_text::{Text, text};
 
 pub(crate) use set::stable_latencies;
 
-use super::story::{abbreviate, clock, shorten, tell, user};
+use super::story::{abbreviate, shorten, tell, user};
 use super::{CatalogEntry, Check, JudgeKind, Question, Ruling, Unsupported, Witness};
 use crate::history::{Completion, Function, History, Operation};
 
@@ -105,11 +106,11 @@ fn echo(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             return witness(
                 history,
                 &[operation],
-                "a request got no echo".to_owned(),
+                "a request got no echo".into(),
                 progress::advice(operation),
             );
         }
-        let summary = "a reply differs from its request".to_owned();
+        let summary = "a reply differs from its request".into();
         let conclusion = "The `echo` of a reply must equal the `echo` of its request.";
         witness(history, &[operation], summary, conclusion)
     }))
@@ -124,7 +125,7 @@ fn unique_ids(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         (first.id != operation.id).then_some((id, [first, operation]))
     });
     Ok(first_of(repeats, |(id, both)| {
-        let summary = format!("the ID {} was generated twice", abbreviate(id));
+        let summary = text!("the ID {} was generated twice", abbreviate(id));
         let conclusion = "IDs must be unique across all nodes, and across their restarts.";
         witness(history, &both, summary, conclusion)
     }))
@@ -184,7 +185,7 @@ fn requiring_finals(history: &History, ruling: Ruling) -> Ruling {
     });
     match ruling.finding {
         super::Finding::Holds if count == 0 => Ruling::undecided("there were no final reads"),
-        super::Finding::Holds if answered < count => Ruling::undecided(format!(
+        super::Finding::Holds if answered < count => Ruling::undecided(text!(
             "only {answered} of the {count} final reads succeeded"
         )),
         _ => ruling,
@@ -203,7 +204,7 @@ fn node(operation: &Operation) -> &str {
 pub fn witness(
     history: &History,
     shown: &[&Operation],
-    summary: String,
+    summary: Text,
     conclusion: &str,
 ) -> Witness {
     let mut shown = shown.to_vec();
@@ -212,26 +213,26 @@ pub fn witness(
     let end = |it: &&Operation| it.completed.as_ref().map_or(it.invoked_at, |end| end.at);
     let at = shown.iter().map(end).max().unwrap_or_default();
     let lines = shown.iter().map(|it| line(history, it));
-    let story = lines.chain([conclusion.to_owned()]).collect();
+    let story = lines.chain([conclusion.into()]).collect();
     let operations = shown.iter().map(|it| it.id).collect();
     Witness::new(history, operations, at, summary, story)
 }
 
-fn line(history: &History, operation: &Operation) -> String {
+fn line(history: &History, operation: &Operation) -> Text {
     let Some(text) = text(operation) else {
         return tell(history, operation.id);
     };
     let outcome = match operation.completion() {
         Some(Completion::Ok(Some(value))) => {
-            format!("{} returns {}", node(operation), abbreviate(value))
+            text!("{} returns {}", node(operation), abbreviate(value))
         }
-        Some(Completion::Ok(None)) => format!("{} acknowledges", node(operation)),
-        Some(Completion::Fail(reason)) => format!("it fails ({reason})"),
-        Some(Completion::Info(reason)) => format!("the outcome is unknown ({reason})"),
-        None => "there is no answer".to_owned(),
+        Some(Completion::Ok(None)) => text!("{} acknowledges", node(operation)),
+        Some(Completion::Fail(reason)) => text!("it fails ({reason})"),
+        Some(Completion::Info(reason)) => text!("the outcome is unknown ({reason})"),
+        None => "there is no answer".into(),
     };
-    let (at, request) = (clock(operation.invoked_at), shorten(&text.to_string()));
-    format!("{at}  {} requests `{request}`; {outcome}", user(operation))
+    let (at, request) = (Text::date(operation.invoked_at), shorten(&text.to_string()));
+    text!("{at}  {} requests `{request}`; {outcome}", user(operation))
 }
 
 /// Returns the time at which an operation ended.

@@ -2,10 +2,11 @@
 
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::Span;
+use seedbed_text::{Text, text};
 
 use super::log::offsets;
 use super::{ABSENT_KEY, FINAL, OTHER_VALUE, end, failure, node, up_to_finals, witness, words};
-use crate::checkers::story::{clock, noun};
+use crate::checkers::story::noun;
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::{Completion, Function, Operation, Value};
 
@@ -20,7 +21,7 @@ const SILENCE_MIN: Span = Span::from_secs(5);
 
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
-    let violated = |example: &Operation, summary: String| {
+    let violated = |example: &Operation, summary: Text| {
         Ok(Ruling::from_witnesses(
             vec![witness(history, &[example], summary, advice(example))],
             0,
@@ -40,8 +41,8 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         .filter(|(_, all)| !all.iter().any(|it| is_served(it)))
     {
         let summary = match all.len() {
-            1 => format!("the only {name} request did not succeed"),
-            count => format!("none of the {count} {name} requests succeeded"),
+            1 => text!("the only {name} request did not succeed"),
+            count => text!("none of the {count} {name} requests succeeded"),
         };
         // A cluster may be unavailable while it elects a leader.
         let is_excused =
@@ -61,13 +62,13 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         }
         None => return Ok(Ruling::undecided("the run made only final requests")),
         Some(first) if !own.iter().any(|it| is_served(it)) => {
-            return violated(first, "no request succeeded".to_owned());
+            return violated(first, "no request succeeded".into());
         }
         Some(_) => {}
     }
     let accesses = accesses(&own).unwrap_or_default();
     if let Some(pair) = never_stored(&accesses) {
-        let summary = "no transaction ever read what another one had written".to_owned();
+        let summary = "no transaction ever read what another one had written".into();
         let advice = "Weak isolation allows old values, but this node seems to store nothing. Check that reads and writes use the same keys.";
         return Ok(Ruling::from_witnesses(
             vec![witness(history, &pair, summary, advice)],
@@ -75,7 +76,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         ));
     }
     if let Some(pair) = never_listed(&own) {
-        let summary = "no committed offset was ever listed".to_owned();
+        let summary = "no committed offset was ever listed".into();
         let advice = "A node may list an old offset, but this one seems to keep no commits. Check that both requests use the same keys.";
         return Ok(Ruling::from_witnesses(
             vec![witness(history, &pair, summary, advice)],
@@ -89,18 +90,15 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     {
         return violated(
             first,
-            format!(
-                "no request succeeded from {} on",
-                clock(first.invoked_at).trim()
-            ),
+            text!("no request succeeded from {} on", first.invoked_at),
         );
     }
     if question.setting.faults.is_empty() && mostly_waited_in_vain(&own) {
         let reason = "the clients spent nine tenths of their time on requests that got no answer";
-        doubt = Some(reason.to_owned());
+        doubt = Some(reason.into());
     }
     if never_shared(&accesses) {
-        doubt = Some("no node ever read a value that was written at another node".to_owned());
+        doubt = Some("no node ever read a value that was written at another node".into());
     }
     Ok(doubt.map_or_else(|| Ruling::from_witnesses(Vec::new(), 0), Ruling::undecided))
 }

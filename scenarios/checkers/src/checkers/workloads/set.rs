@@ -2,6 +2,7 @@
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::Span;
+use seedbed_text::text;
 
 use super::{end, finals, first_of, node, requiring_finals, up_to_finals, witness};
 use crate::checkers::{Question, Ruling, Unsupported};
@@ -87,12 +88,12 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let elements = Elements::of(history);
     if let Some((read, value)) = elements.unexpected {
         let witness = if let Some(Element { insertion, .. }) = elements.by_value.get(value) {
-            let summary = format!("{} returned {value} before it was added", node(read));
-            let conclusion = format!("The read ended before any client asked to add {value}.");
+            let summary = text!("{} returned {value} before it was added", node(read));
+            let conclusion = text!("The read ended before any client asked to add {value}.");
             witness(history, &[read, insertion], summary, &conclusion)
         } else {
-            let summary = format!("{} returned {value}, which was never added", node(read));
-            let conclusion = format!("No client added {value}, or its request failed.");
+            let summary = text!("{} returned {value}, which was never added", node(read));
+            let conclusion = text!("No client added {value}, or its request failed.");
             witness(history, &[read], summary, &conclusion)
         };
         return Ok(Ruling::from_witnesses(vec![witness], 0));
@@ -103,8 +104,8 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         let values = finals(history).filter_map(|it| Some((it, it.returned()?.as_list()?)));
         let lacking = values.filter(|(_, all)| !all.contains(value));
         let nodes = Vec::from_iter(lacking.map(|(it, _)| node(it))).join(", ");
-        let summary = format!("{value} is missing from {nodes} at the end");
-        let conclusion = format!(
+        let summary = text!("{value} is missing from {nodes} at the end");
+        let conclusion = text!(
             "The faults had ended and the cluster had rested, but {} still lacked {value}.",
             node(read)
         );

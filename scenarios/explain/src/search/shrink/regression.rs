@@ -57,7 +57,7 @@ impl Test<'_> {
             };
             match report {
                 Some(report) if report.expectations_hold() => {}
-                Some(report) => return Some((cure, report.headline())),
+                Some(report) => return Some((cure, report.headline().into())),
                 None => return Some((cure, "its run was stopped".to_owned())),
             }
         }

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use seedbed_model::file::{Comments, write_run};
 use seedbed_report::with_settings;
+use seedbed_text::Text;
 use serde::Serialize;
 
 use super::{About, Reason, SeedShare, Shrunk, Size};
@@ -49,7 +50,7 @@ pub struct ShrunkJson<'a> {
     /// A one-line summary of the violation.
     pub summary: &'a str,
     /// The account of the violation, as a list of lines.
-    pub story: &'a [String],
+    pub story: &'a [Text],
     /// The conditions that the violation requires.
     pub reasons: &'a [Reason],
     /// The text of the shrunk scenario's file.

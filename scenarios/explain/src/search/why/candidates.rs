@@ -7,6 +7,7 @@ use seedbed_session::changes::{describe_assignments, describe_interception};
 use seedbed_sim::{
     ClockConfig, EventId, Fault, Instant, Kind, LinkSpec, MessageFate, MessageName, Seed, Syncs,
 };
+use seedbed_text::{Text, text};
 use seedbed_view::view::FaultView;
 
 use super::narrative::{Narrative, time};
@@ -20,10 +21,10 @@ const FAULTS_MAX: usize = 5;
 /// A version of the scenario with one change.
 pub(super) struct Candidate {
     /// The change, phrased as the start of a sentence, such as `With routing = leader`.
-    pub(super) condition: String,
+    pub(super) condition: Text,
     pub(super) scenario: Scenario,
     /// The name of the event that the change removes, if it removes one.
-    pub(super) removed: Option<String>,
+    pub(super) removed: Option<Text>,
 }
 
 /// A version of the scenario without one of its faults.
@@ -35,7 +36,7 @@ pub(super) struct FaultRemoval<'a> {
 }
 
 impl Candidate {
-    pub(super) fn new(condition: String, scenario: Scenario) -> Self {
+    pub(super) fn new(condition: Text, scenario: Scenario) -> Self {
         Self {
             condition,
             scenario,
@@ -43,8 +44,8 @@ impl Candidate {
         }
     }
 
-    fn without(event: String, scenario: Scenario) -> Self {
-        let mut candidate = Self::new(format!("Without {event}"), scenario);
+    fn without(event: Text, scenario: Scenario) -> Self {
+        let mut candidate = Self::new(text!("Without {event}"), scenario);
         candidate.removed = Some(event);
         candidate
     }
@@ -110,7 +111,7 @@ pub(super) fn without_faults<'a>(
             ""
         };
         let name = narrative.fault_name(fault);
-        let event = format!("\"{name}\"{others} at {}", time(fault.from));
+        let event = text!("\"{name}\"{others} at {}", time(fault.from));
         let suspect = narrative.suspects.iter().find(|it| it.fault == fault);
         removals.push(FaultRemoval {
             fault,
@@ -130,7 +131,7 @@ fn without_planned_events(narrative: &Narrative<'_>) -> Vec<Candidate> {
     let candidate = |(name, protocol)| {
         let mut scenario = original.clone();
         scenario.cluster.protocol = protocol;
-        Candidate::without(name, scenario)
+        Candidate::without(Text::from(name), scenario)
     };
     events.into_iter().take(EVENTS_MAX).map(candidate).collect()
 }
@@ -144,7 +145,7 @@ fn without_lost_messages(original: &Scenario) -> impl Iterator<Item = Candidate>
         let (from, to) = (original.name(from), original.name(to));
         let mut scenario = original.clone();
         scenario.messages.remove(index);
-        let condition = format!(
+        let condition = text!(
             "If the `{}` message from {from} to {to} is not lost",
             kind.0
         );
@@ -158,7 +159,7 @@ fn without_late_apply(original: &Scenario) -> Option<Candidate> {
         replica.apply = Replica::standard().apply;
     }
     let condition = "If replicas apply their logs at once and in order";
-    (scenario != *original).then(|| Candidate::new(condition.to_owned(), scenario))
+    (scenario != *original).then(|| Candidate::new(condition.into(), scenario))
 }
 
 fn with_honest_disks(original: &Scenario) -> Option<Candidate> {
@@ -167,7 +168,7 @@ fn with_honest_disks(original: &Scenario) -> Option<Candidate> {
         replica.disk.syncs = Syncs::Honest;
     }
     let condition = "With disks that do not lie about syncs";
-    (scenario != *original).then(|| Candidate::new(condition.to_owned(), scenario))
+    (scenario != *original).then(|| Candidate::new(condition.into(), scenario))
 }
 
 fn with_reliable_links(original: &Scenario) -> Option<Candidate> {
@@ -178,7 +179,7 @@ fn with_reliable_links(original: &Scenario) -> Option<Candidate> {
         link.impairments.rate = rate;
     }
     let event = "the links' lost, duplicated or damaged messages";
-    (scenario != *original).then(|| Candidate::without(event.to_owned(), scenario))
+    (scenario != *original).then(|| Candidate::without(event.into(), scenario))
 }
 
 fn with_unlimited_links(original: &Scenario) -> Option<Candidate> {
@@ -187,7 +188,7 @@ fn with_unlimited_links(original: &Scenario) -> Option<Candidate> {
         link.impairments.rate = None;
     }
     let event = "the links' limited bandwidth";
-    (scenario != *original).then(|| Candidate::without(event.to_owned(), scenario))
+    (scenario != *original).then(|| Candidate::without(event.into(), scenario))
 }
 
 fn links(scenario: &mut Scenario) -> impl Iterator<Item = &mut LinkSpec> {
@@ -203,7 +204,7 @@ fn with_correct_clocks(original: &Scenario) -> Option<Candidate> {
     for clock in replicas.chain(services).chain(clients) {
         *clock = ClockConfig::default();
     }
-    (scenario != *original).then(|| Candidate::new("With correct clocks".to_owned(), scenario))
+    (scenario != *original).then(|| Candidate::new("With correct clocks".into(), scenario))
 }
 
 /// Returns a change that delivers a message immediately. The messages ahead of it on its link are
@@ -252,7 +253,7 @@ fn without_delay(narrative: &Narrative<'_>, send: TraceEvent) -> Option<Candidat
     };
     let names: Vec<MessageName> = in_flight.iter().map(|(_, name)| *name).collect();
     Some(Candidate::new(
-        format!("If that message to {} {arrive} at once", narrative.name(to)),
+        text!("If that message to {} {arrive} at once", narrative.name(to)),
         delivered_at_once(narrative.run.scenario, &names),
     ))
 }
@@ -281,7 +282,7 @@ fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
             let mut scenario = original.clone();
             scenario.changes.remove(index);
             candidates.push(Candidate::without(
-                format!("\"{what}\" at {}", time(at)),
+                text!("\"{what}\" at {}", time(at)),
                 scenario,
             ));
         }
@@ -306,7 +307,7 @@ fn without_timed_settings(narrative: &Narrative<'_>) -> Vec<Candidate> {
         .chain(later)
         .filter_map(|(index, setting)| {
             Some(Candidate::without(
-                setting.to_string(),
+                text!("{setting}"),
                 timed::without(original, index)?,
             ))
         })

@@ -5,6 +5,7 @@ use seedbed_model::families::{Harness, STOPPED_READING};
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_ordered::SortedSet;
 use seedbed_sim::EventId;
+use seedbed_text::{Text, text};
 
 use super::carriers::Carriers;
 use super::messages::CONTINUATION_MAX;
@@ -57,8 +58,8 @@ impl Narrative<'_> {
         carriers: &Carriers,
         value: i64,
     ) {
-        let trigger = self.trigger(send).map_or(String::new(), |it| {
-            format!(
+        let trigger = self.trigger(send).map_or(Text::new(), |it| {
+            text!(
                 " in answer to `{}` from {}",
                 it.about,
                 self.name(self.run.event(it.cause).node)
@@ -70,12 +71,12 @@ impl Narrative<'_> {
             .filter(|it| it.event < send.event && self.run.event(it.cause).node == send.node);
         let receivers = SortedSet::from_iter(receivers.map(|it| it.node));
         let receivers = match &Vec::from_iter(receivers)[..] {
-            [] => "no other node".to_owned(),
+            [] => "no other node".into(),
             nodes => self.names(nodes),
         };
         self.because(
             Some(send),
-            format!(
+            text!(
                 "{} sent `{}`{trigger}, when it had brought {value} to {receivers}.",
                 self.name(send.node),
                 send.about
@@ -113,7 +114,7 @@ impl Narrative<'_> {
             let start = if life == 0 { "start" } else { "restart" };
             self.because(
                 Some(input),
-                format!(
+                text!(
                     "{name} failed after its {start} at {}, before it received any message from a \
                      client or another node.",
                     time(input.at)
@@ -126,25 +127,25 @@ impl Narrative<'_> {
         for delivery in Vec::from_iter(chain.take(SHOWN_MAX)) {
             let (send, receiver) = (run.event(delivery.cause), self.name(delivery.node));
             let opening = if delivery != input {
-                format!("{receiver} had sent that in answer to")
+                text!("{receiver} had sent that in answer to")
             } else if has_stopped {
-                format!(
+                text!(
                     "{name} last wrote something at {}, after it had been given",
                     time(failure.at)
                 )
             } else if failure.at <= input.at + CONTINUATION_MAX {
-                format!("{name}'s error came when it received")
+                text!("{name}'s error came when it received")
             } else {
-                format!("{name}'s error came in a timer. It had last received")
+                text!("{name}'s error came in a timer. It had last received")
             };
-            let text = format!(
+            let text = text!(
                 "{} {}",
                 send.about,
                 run.evidence.contents(send.event)?.summary()
             );
             self.because(
                 Some(delivery),
-                format!(
+                text!(
                     "{opening} `{}`, which {} sent at {}.",
                     text.trim_end(),
                     self.name(send.node),
@@ -175,7 +176,7 @@ impl Narrative<'_> {
         if let Some(other) = self.run.between(send.event, delivery.event).find(is_later) {
             self.because(
                 Some(other),
-                format!("A later `{}` had overtaken it.", other.about),
+                text!("A later `{}` had overtaken it.", other.about),
             );
         }
     }

@@ -8,11 +8,11 @@ use seedbed_session::evidence::{KeyHistory, Succession, shows};
 use seedbed_session::outages_for;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 use seedbed_text::visible;
+use seedbed_text::{Text, text};
 use seedbed_view::view::FaultView;
 
 use super::narrative::{Narrative, elapsed, time};
 use super::propagation::Propagation;
-use super::text::{Text, text};
 
 impl Narrative<'_> {
     pub(super) fn split_brain(&mut self) -> Option<()> {
@@ -25,13 +25,13 @@ impl Narrative<'_> {
             };
         };
         let (old, new) = (
-            Text::node(run.node(&leaders.old.leader)?),
+            self.node(run.node(&leaders.old.leader)?),
             &leaders.new.leader,
         );
         let length = elapsed(leaders.new.from, leaders.old.to.unwrap_or(run.last.at));
         self.because(
             Some(run.promotion(leaders.new)),
-            text!("{new} became leader, but {old} did not step down for another {length}."; old),
+            text!("{new} became leader, but {old} did not step down for another {length}."),
         );
         let answer = run.answer(victim)?;
         let (verb, harm) = if victim.is_update() {
@@ -40,11 +40,8 @@ impl Narrative<'_> {
             ("answer", " with stale data")
         };
         let what = self.by_client(victim);
-        self.because(
-            Some(answer),
-            text!("{old} went on to {verb} {what}{harm}."; old),
-        );
-        self.step(answer, text!("{old} {verb}s {what}"; old));
+        self.because(Some(answer), text!("{old} went on to {verb} {what}{harm}."));
+        self.step(answer, text!("{old} {verb}s {what}"));
         self.unnoticed_promotion(leaders, answer)
     }
 
@@ -58,13 +55,13 @@ impl Narrative<'_> {
         let promotion = self.run.promotion(new);
         self.step(
             promotion,
-            format!("{} becomes leader in epoch {}", new.leader, new.epoch),
+            text!("{} becomes leader in epoch {}", new.leader, new.epoch),
         );
         self.mention_obstacles(promotion.node, answer.node, promotion.at, answer.at);
         self.mention_slow_clock(answer.node, promotion.at, answer.at);
         self.step(
             self.run.demotion(old)?,
-            text!("{} stops leading", Text::node(self.run.node(&old.leader)?)),
+            text!("{} stops leading", self.node(self.run.node(&old.leader)?)),
         );
         Some(())
     }
@@ -77,7 +74,7 @@ impl Narrative<'_> {
             .ancestors(incident.event)
             .filter(|it| !matches!(it.what, What::Send { .. }));
         let chain = Vec::from_iter(handlers.take(5));
-        self.because(Some(*chain.first()?), format!("{}.", incident.summary));
+        self.because(Some(*chain.first()?), text!("{}.", incident.summary));
         chain.iter().for_each(|it| self.step_from_trace(*it));
         let is_near = |fault: &FaultView| {
             chain
@@ -94,7 +91,7 @@ impl Narrative<'_> {
         let run = self.run;
         let key = KeyHistory::of_divergence(run, self.subject())?;
         let pair = key.differing()?;
-        let [a, b] = pair.map(Text::node);
+        let [a, b] = pair.map(|node| self.node(node));
         let [value_a, value_b] = pair.map(|it| quote_or_nothing(key.latest(it)));
         let last_changes = pair.map(|it| key.changes_at(it).next_back());
         for node in pair {
@@ -118,7 +115,7 @@ impl Narrative<'_> {
         if once_held(pair[0], pair[1]) && once_held(pair[1], pair[0]) {
             self.because(moment, text!(
                 "{a} and {b} applied two writes to {} in opposite orders, and each kept the one it applied last: {value_a} on {a}, {value_b} on {b}.",
-                key.key; a, b
+                key.key
             ));
             for change in last_changes.into_iter().flatten() {
                 self.quote_notes(change.handler);
@@ -150,7 +147,7 @@ impl Narrative<'_> {
             };
         } else {
             let [full_a, full_b] = pair.map(|it| {
-                key.latest(it).map_or("nothing".to_owned(), |value| {
+                key.latest(it).map_or("nothing".into(), |value| {
                     visible::quoted(&value.to_string())
                 })
             });
@@ -161,7 +158,7 @@ impl Narrative<'_> {
                 (&*short_a, &*short_b)
             };
             let input = self.last_statement().unwrap_or_default();
-            self.because(moment, text!("{a} and {b} arrived at different values of {}{input}. It ends as {full_a} on {a} and {full_b} on {b}.", key.key; a, b));
+            self.because(moment, text!("{a} and {b} arrived at different values of {}{input}. It ends as {full_a} on {a} and {full_b} on {b}.", key.key));
         }
         for change in last_changes.into_iter().flatten() {
             self.quote_notes(change.handler);
@@ -170,13 +167,13 @@ impl Narrative<'_> {
     }
 
     /// Returns a suffix such as ` after "DELETE …"` if a statement caused the incident's event.
-    fn last_statement(&mut self) -> Option<String> {
+    fn last_statement(&mut self) -> Option<Text> {
         let operation = self
             .run
             .origin(self.incident.event)
             .filter(|it| it.executes())?;
         self.step_invocation(operation);
-        Some(format!(" after \"{}\"", operation.function.argument()?))
+        Some(text!(" after \"{}\"", operation.function.argument()?))
     }
 
     pub(super) fn outage(&mut self) -> Option<()> {
@@ -201,11 +198,11 @@ impl Narrative<'_> {
             .filter(|it| it.at > self.incident.at)
             .min_by_key(|it| it.event);
         if let Some(served) = served {
-            let mut text = format!("{} is served", self.name(served.node));
+            let mut text = text!("{} is served", self.name(served.node));
             if let Some(outage) =
                 outage.filter(|it| served.at.since(it.to).saturating_mul(10) > it.length())
             {
-                text += &format!(
+                text += &text!(
                     "; the outage counts only until {}, while requests were going unserved",
                     time(outage.to)
                 );
@@ -223,8 +220,14 @@ impl Narrative<'_> {
                 .find(|it| matches!(it.what, What::Crash { .. } | What::Halt { .. }))
         });
         if let Some(stop) = stop {
-            let (node, what) = (Text::node(stop.node), self.by_client(request));
-            self.because(Some(stop), text!("{node} received {what}, but went down at {} without answering.", time(stop.at); node));
+            let (node, what) = (self.node(stop.node), self.by_client(request));
+            self.because(
+                Some(stop),
+                text!(
+                    "{node} received {what}, but went down at {} without answering.",
+                    time(stop.at)
+                ),
+            );
             if matches!(stop.what, What::Halt { .. }) {
                 self.quote_notes(run.event(stop.cause));
             }
@@ -234,9 +237,9 @@ impl Narrative<'_> {
         {
             if run.scenario.service(drop.node).is_some() {
                 // A message to a service may be a lookup rather than the request itself.
-                let (sender, receiver) = (Text::node(reply.node), Text::node(drop.node));
+                let (sender, receiver) = (self.node(reply.node), self.node(drop.node));
                 let kind = run.event(drop.cause).about;
-                let loss = text!("The {kind} message from {sender} never reached {receiver}"; sender, receiver);
+                let loss = text!("The {kind} message from {sender} never reached {receiver}");
                 self.explain_drop(*drop, loss);
             } else {
                 self.dropped(request, *drop);
@@ -255,13 +258,13 @@ impl Narrative<'_> {
                 elapsed(request.invoked_at, reply.at),
             );
             let text = if contacted.is_empty() {
-                format!("{client} could not send {what} to any replica.").into()
+                text!("{client} could not send {what} to any replica.").into()
             } else if request.is_ok() {
-                text!("{client} sent {what} to {names}, and had to wait {wait} for the answer."; names)
+                text!("{client} sent {what} to {names}, and had to wait {wait} for the answer.")
             } else if let Some(Completion::Fail(reason)) = request.completion() {
-                text!("{client} sent {what} to {names}, but it failed after {wait} ({reason})."; names)
+                text!("{client} sent {what} to {names}, but it failed after {wait} ({reason}).")
             } else {
-                text!("{client} sent {what} to {names}, but it had not succeeded after {wait}."; names)
+                text!("{client} sent {what} to {names}, but it had not succeeded after {wait}.")
             };
             self.because(Some(reply), text);
         }
@@ -277,7 +280,7 @@ impl Narrative<'_> {
         let promotion = run.promotion(reign);
         self.because(
             Some(promotion),
-            format!(
+            text!(
                 "{} became leader {} after the outage began.",
                 reign.leader,
                 elapsed(self.incident.at, reign.from)
@@ -285,7 +288,7 @@ impl Narrative<'_> {
         );
         self.step(
             promotion,
-            format!("{} becomes leader in epoch {}", reign.leader, reign.epoch),
+            text!("{} becomes leader in epoch {}", reign.leader, reign.epoch),
         );
         Some(())
     }

@@ -10,7 +10,7 @@ use seedbed_model::file::model::Scenario;
 use seedbed_ordered::SortSlice;
 use seedbed_report::{Diagnosis, OtherCure, Report, StoryLine};
 use seedbed_sim::{Instant, Seed};
-use seedbed_text::words::list;
+use seedbed_text::{Piece, Text, text};
 use seedbed_view::view::IncidentKind;
 
 use super::candidates::{self, FaultRemoval};
@@ -26,12 +26,12 @@ struct Confirmation<'a, 'b> {
     reruns: &'a mut Reruns<'b>,
     /// The narrative's sentences in their original positions, followed by those that reruns add.
     /// A refuted sentence is `None`.
-    sentences: Vec<Option<String>>,
+    sentences: Vec<Option<Text>>,
     /// The positions of the sentences about faults that no rerun has confirmed.
     doubtful: Vec<usize>,
     is_confirmed: bool,
     /// The faults and other events without which the incident does not occur.
-    triggers: Vec<(Instant, String)>,
+    triggers: Vec<(Instant, Text)>,
     diagnosis: Diagnosis,
     /// A seed at which the violation needs no fault. It is searched for when it is first needed.
     faultless_seed: OnceCell<Option<Seed>>,
@@ -43,7 +43,7 @@ pub(super) fn confirmed_cause(
     report: &Report,
     cures: &Cures,
     reruns: &mut Reruns<'_>,
-) -> (Vec<String>, Diagnosis) {
+) -> (Vec<Text>, Diagnosis) {
     let mut confirmation = Confirmation {
         narrative,
         reruns,
@@ -70,14 +70,14 @@ impl Confirmation<'_, '_> {
         let Some(quotes) = logs::new_lines(self.narrative, self.reruns) else {
             return;
         };
-        let sentence = logs::sentence(&quotes);
+        let sentence = Text::from(logs::sentence(&quotes));
         self.diagnosis.cause = if self.narrative.sentences().is_empty() {
             sentence.clone()
         } else {
-            format!("{} {sentence}", self.diagnosis.cause)
+            text!("{} {sentence}", self.diagnosis.cause)
         };
         self.sentences.push(Some(sentence));
-        let step = |quote: logs::Quote| StoryLine::event(quote.event.at, "", quote.text);
+        let step = |quote: logs::Quote| StoryLine::event(quote.event.at, "", quote.text.into());
         self.diagnosis.steps.extend(quotes.into_iter().map(step));
     }
 
@@ -140,7 +140,7 @@ impl Confirmation<'_, '_> {
             };
             match effect {
                 Some(Effect::Prevented(result)) => {
-                    let text = format!(
+                    let text = text!(
                         "{} {}",
                         self.narrative.fault_statement(fault),
                         shown(condition, &result)
@@ -151,7 +151,7 @@ impl Confirmation<'_, '_> {
                     }
                     self.triggers.push((
                         fault.from,
-                        format!(
+                        text!(
                             "\"{}\" at {}",
                             self.narrative.fault_name(fault),
                             time(fault.from)
@@ -180,7 +180,7 @@ impl Confirmation<'_, '_> {
     /// Corrects the design's share of the blame, once a fault has been confirmed.
     fn weigh_design(&mut self, original: &Report) {
         if let Some(Seed(seed)) = self.faultless_seed() {
-            let text = format!("At seed {seed}, the guarantee is violated even without faults.");
+            let text = text!("At seed {seed}, the guarantee is violated even without faults.");
             self.sentences.push(Some(text));
         } else if loses_data(original) {
             self.drop_sentences(self.narrative.permission.as_slice());
@@ -225,7 +225,7 @@ impl Confirmation<'_, '_> {
         }
         let title = first.design.title.iter().map(|title| format!("{title}. "));
         let title = String::from_iter(title);
-        self.diagnosis.cure_effect = format!("{title}In a rerun, {result}. {remarks}");
+        self.diagnosis.cure_effect = text!("{title}In a rerun, {result}. {remarks}");
         self.diagnosis.cure.clone_from(&first.design.set);
         let others = others.iter();
         let others = others.map(|cure| OtherCure {
@@ -234,16 +234,16 @@ impl Confirmation<'_, '_> {
         });
         self.diagnosis.other_cures = others.collect();
         let sentence = shown(&first.design.condition(), &result);
-        self.sentences.push(Some(format!("{sentence} {remarks}")));
+        self.sentences.push(Some(text!("{sentence} {remarks}")));
         self.is_confirmed = true;
     }
 
-    fn add(&mut self, condition: &str, result: &str) {
+    fn add(&mut self, condition: impl Piece, result: &Text) {
         self.sentences.push(Some(shown(condition, result)));
         self.is_confirmed = true;
     }
 
-    fn finish(mut self, cures: &Cures) -> (Vec<String>, Diagnosis) {
+    fn finish(mut self, cures: &Cures) -> (Vec<Text>, Diagnosis) {
         // Any fault is a plausible cause of an outage, so only a rerun can name one.
         if matches!(
             self.narrative.incident.kind,
@@ -255,8 +255,8 @@ impl Confirmation<'_, '_> {
         }
         if !self.triggers.is_empty() {
             self.triggers.order();
-            let triggers = Vec::from_iter(self.triggers.iter().map(|it| &*it.1));
-            self.diagnosis.cause += &format!(" Reruns show that it needs {}.", list(&triggers));
+            let triggers = Vec::from_iter(self.triggers.iter().map(|it| &it.1));
+            self.diagnosis.cause += &text!(" Reruns show that it needs {}.", Text::list(&triggers));
         }
         if self.is_confirmed {
             self.doubtful.order();
@@ -267,7 +267,7 @@ impl Confirmation<'_, '_> {
                 }
             }
         }
-        let mut sentences: Vec<String> = self.sentences.into_iter().flatten().collect();
+        let mut sentences: Vec<Text> = self.sentences.into_iter().flatten().collect();
         if !self.is_confirmed {
             let reason = if self.reruns.has_stopped || cures.is_incomplete {
                 "the reruns reached their limit"
@@ -288,15 +288,15 @@ pub(super) fn loses_data(report: &Report) -> bool {
     (report.violations()).any(|(check, _)| LOSS_CHECKS.contains(&check.name))
 }
 
-fn shown(condition: &str, result: &str) -> String {
-    format!("{condition}, a rerun shows that {result}.")
+fn shown(condition: impl Piece, result: &Text) -> Text {
+    text!("{condition}, a rerun shows that {result}.")
 }
 
 /// Returns the sentence that ends a cause that no rerun has confirmed.
-pub(super) fn unconfirmed(cause: &[String], reason: &str) -> String {
+pub(super) fn unconfirmed(cause: &[Text], reason: &str) -> Text {
     if cause.is_empty() {
-        format!("No cause was found in the trace, and {reason}.")
+        text!("No cause was found in the trace, and {reason}.")
     } else {
-        format!("This cause is unconfirmed: {reason}.")
+        text!("This cause is unconfirmed: {reason}.")
     }
 }

@@ -5,10 +5,10 @@ use seedbed_checkers::history::{Function, Operation};
 use seedbed_model::trace::TraceEvent;
 use seedbed_session::evidence::{KeyHistory, ValueChange, shows};
 use seedbed_sim::EventId;
+use seedbed_text::text;
 
 use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{Deadline, Propagation, delivery_behind};
-use super::text::{Text, text};
 
 impl<'a> Narrative<'a> {
     /// Returns the last update in the witness, excluding the update that the incident is about.
@@ -45,12 +45,12 @@ impl<'a> Narrative<'a> {
             Some(arrival),
             text!(
                 "{} had not applied {} when it received {}.",
-                Text::node(node),
+                self.node(node),
                 self.by_client(first),
                 self.by_client(second)
             ),
         );
-        self.step(arrival, format!("{client}'s request reaches {name}"));
+        self.step(arrival, text!("{client}'s request reaches {name}"));
         self.step_invocation(first);
         match self.failover_without(&spread) {
             Some(failover) => self.lost_in_failover(&spread, failover),
@@ -58,7 +58,7 @@ impl<'a> Narrative<'a> {
                 &spread,
                 Deadline {
                     event: arrival,
-                    action: &format!("handled {client}'s request"),
+                    action: &text!("handled {client}'s request"),
                 },
             ),
         }
@@ -80,7 +80,7 @@ impl<'a> Narrative<'a> {
         let Some(read) = read_before(second).filter(|it| !shows(it.returned(), first)) else {
             return self.conflict();
         };
-        self.because(Some(run.reply(read)), format!(
+        self.because(Some(run.reply(read)), text!(
             "{} based {} on a read that returned {}, and so did not know of {}. The store accepted both.",
             self.client(second), the_update(second), quote_or_nothing(read.returned()), self.by_client(first)
         ));
@@ -129,11 +129,11 @@ impl<'a> Narrative<'a> {
                 let client = self.client(update);
                 let is_retry = delivery_behind(run, first.handler)?.cause != send.event;
                 let repeater = if is_retry {
-                    format!("{client} sent")
+                    text!("{client} sent")
                 } else {
-                    "The network delivered".to_owned()
+                    "The network delivered".into()
                 };
-                self.because(Some(change.handler), format!(
+                self.because(Some(change.handler), text!(
                     "{repeater} {} twice, and it took effect both times: on {} at {}, and on {} at {}.",
                     the_update(update), self.name(first.handler.node), time(first.handler.at), self.name(change.handler.node), time(change.handler.at)
                 ));
@@ -141,11 +141,11 @@ impl<'a> Narrative<'a> {
                 self.step_change(&key.key, first);
                 self.step_change(&key.key, change);
                 if is_retry {
-                    self.because(Some(send), format!(
+                    self.because(Some(send), text!(
                         "{client} retried because it had no answer after {}. Nothing told {} that the request had already been applied.",
                         elapsed(update.invoked_at, send.at), self.name(change.handler.node)
                     ));
-                    self.step(send, format!("{client} sends the request again"));
+                    self.step(send, text!("{client} sends the request again"));
                 }
                 self.step_change(
                     &key.key,
@@ -185,26 +185,26 @@ impl<'a> Narrative<'a> {
             .iter()
             .min_by_key(|it| (read_of(it).is_none(), it.id))?;
         let name = self.name(change.handler.node);
-        self.because(Some(change.handler), format!(
+        self.because(Some(change.handler), text!(
             "{name} treated {} as concurrent with {}, and kept both. That made {} siblings of {}.",
             the_update(newest), the_update(older), values.len(), object(subject)
         ));
         self.step(
             change.handler,
-            format!("{name} holds {} siblings", values.len()),
+            text!("{name} holds {} siblings", values.len()),
         );
         self.step_invocation(older);
         self.step_invocation(newest);
         let client = self.client(newest);
         if let Some(read) = read_of(older) {
-            self.because(Some(run.reply(read)), format!("The two were not concurrent: {client} had read the older value before it wrote."));
+            self.because(Some(run.reply(read)), text!("The two were not concurrent: {client} had read the older value before it wrote."));
             self.step_reply(read);
         } else if older.session == newest.session {
-            self.because(None, format!("{client} wrote both, one after the other."));
+            self.because(None, text!("{client} wrote both, one after the other."));
         } else {
             self.because(
                 None,
-                format!("{client} had not read the older value before it wrote."),
+                text!("{client} had not read the older value before it wrote."),
             );
         }
         Some(())

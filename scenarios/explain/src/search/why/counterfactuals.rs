@@ -4,6 +4,7 @@ use seedbed_model::file::model::Scenario;
 use seedbed_session::Session;
 use seedbed_session::evidence::Recording;
 use seedbed_sim::Seed;
+use seedbed_text::{Text, text};
 use seedbed_view::view::{ExplanationView, IncidentView, StatementView};
 
 use super::candidates::{self, Candidate};
@@ -53,7 +54,7 @@ pub fn confirm(
     for quote in logs::new_lines(&narrative, &mut reruns).unwrap_or_default() {
         let statement = StatementView {
             event: Some(quote.event.event),
-            text: logs::sentence(&[quote]),
+            text: logs::sentence(&[quote]).into(),
         };
         if !explanation.cause.contains(&statement) {
             explanation.cause.push(statement);
@@ -76,7 +77,7 @@ pub fn confirm(
     let suggested = suggested.into_iter().filter_map(|design| {
         let changed = variant.with_settings(&design.set).ok()?;
         Some(Candidate::new(
-            design.condition(),
+            design.condition().into(),
             changed.scenario().clone(),
         ))
     });
@@ -105,7 +106,7 @@ pub fn confirm(
     for cure in cures::search(&narrative, &subject, &mut search.reruns).found {
         search.reruns.renew_budget();
         if let Some(changed) = cure.design.apply(variant.text(), scenario) {
-            search.try_change(Candidate::new(cure.design.condition(), changed));
+            search.try_change(Candidate::new(cure.design.condition().into(), changed));
         }
     }
     if search.helpful.is_empty() && search.reruns.may_continue() {
@@ -136,21 +137,21 @@ impl Search<'_> {
             Some(Effect::Prevented(result)) => self.add_helpful(candidate, &result),
             Some(Effect::Persists(result)) => {
                 if let Some(shown) = self.explanation.cause.get_mut(statement) {
-                    shown.text = format!(
+                    shown.text = text!(
                         "{} The {} also occurs without it.",
                         self.narrative.cause_text(statement),
                         self.narrative.incident.title
                     );
                 }
-                let text = format!("{}, {result}.", candidate.condition);
+                let text = text!("{}, {result}.", candidate.condition);
                 self.explanation.counterfactuals.push(plain(text));
             }
             None => {}
         }
     }
 
-    fn add_helpful(&mut self, candidate: Candidate, result: &str) {
-        let statement = plain(format!("{}, {result}.", candidate.condition));
+    fn add_helpful(&mut self, candidate: Candidate, result: &Text) {
+        let statement = plain(text!("{}, {result}.", candidate.condition));
         let statements = &mut self.explanation.counterfactuals;
         statements.insert(self.helpful.len(), statement);
         self.helpful.push(candidate.scenario);

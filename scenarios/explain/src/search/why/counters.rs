@@ -5,6 +5,7 @@ use seedbed_checkers::history::Operation;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_session::evidence::{CounterHistory, Setback, count, missed_sum};
 use seedbed_sim::{EventId, Fault, NodeId};
+use seedbed_text::{Text, text};
 
 use super::narrative::{Narrative, time};
 use super::propagation::{Deadline, delivery_behind};
@@ -26,7 +27,7 @@ impl Narrative<'_> {
         let responses = run.responses(read);
         let answer = *responses.last()?;
         let nodes: Vec<NodeId> = responses.iter().map(|it| it.node).collect();
-        self.because(Some(answer), format!(
+        self.because(Some(answer), text!(
             "{} answered the read of {} with {}, but the additions that had been acknowledged add up to {sum}.",
             self.names(&nodes), object(read), count(read.returned())
         ));
@@ -78,7 +79,7 @@ impl Narrative<'_> {
         } = *setback;
         let (handler, name) = (change.handler, self.name(change.handler.node));
         let (before, after) = (count(change.before.as_ref()), count(change.after.as_ref()));
-        let had = format!(
+        let had = text!(
             "{name} had applied {} and counted {key} = {before}",
             self.by_client(addition)
         );
@@ -92,26 +93,26 @@ impl Narrative<'_> {
                     && (crash.at..=handler.at).contains(&it.from)
             });
             let outcome = if is_replaced {
-                "came back with an empty disk".to_owned()
+                "came back with an empty disk".into()
             } else {
-                format!("restarted with {after}")
+                text!("restarted with {after}")
             };
             self.because(
                 Some(crash),
-                format!("{had}, but went down at {} and {outcome}.", time(crash.at)),
+                text!("{had}, but went down at {} and {outcome}.", time(crash.at)),
             );
         } else {
-            let source = delivery_behind(run, handler).map_or(String::new(), |it| {
-                format!(" on a message from {}", self.name(run.event(it.cause).node))
+            let source = delivery_behind(run, handler).map_or(Text::new(), |it| {
+                text!(" on a message from {}", self.name(run.event(it.cause).node))
             });
             self.because(
                 Some(handler),
-                format!("{had}, but went back to {after}{source}."),
+                text!("{had}, but went back to {after}{source}."),
             );
             self.quote_notes(handler);
         }
         if counter.key.replicas.len() > 1 && counter.was_alone(change) {
-            self.because(None, "No other replica had counted that far.".to_owned());
+            self.because(None, "No other replica had counted that far.");
             self.first_drop(addition, applied.handler);
         }
         Some(())

@@ -5,10 +5,10 @@ use seedbed_checkers::history::Operation;
 use seedbed_model::file::model::is_clock_fault;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_sim::{Direction, DropReason, Fault, Instant, NodeId, Span};
+use seedbed_text::{Text, text};
 
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation, stops};
-use super::text::{Text, text};
 
 /// The factor by which a link's delay must exceed another link's delay to count as slow.
 const SLOW_LINK_FACTOR: u64 = 2;
@@ -53,7 +53,7 @@ impl Narrative<'_> {
                 text!(
                     "No replica had applied {} yet. {} was the first, {} later.",
                     the_update(spread.update),
-                    Text::node(origin.handler.node),
+                    self.node(origin.handler.node),
                     elapsed(needed.at, origin.handler.at)
                 ),
             );
@@ -62,23 +62,20 @@ impl Narrative<'_> {
             self.not_sent(spread, blocked, deadline);
         }
         if let Some(arrival) = route.first() {
-            let (name, what) = (Text::node(node), noun(spread.update));
+            let (name, what) = (self.node(node), noun(spread.update));
             if target != node && dropped.or(in_flight).is_none_or(|it| it.node != node) {
                 self.because(
                     Some(*arrival),
                     text!(
                         "{name} got {what} by way of {}, {} after it had {}.",
-                        Text::node(target),
+                        self.node(target),
                         elapsed(needed.at, arrival.at),
-                        deadline.action; name
+                        deadline.action
                     ),
                 );
             }
-            let sender = Text::node(self.run.event(arrival.cause).node);
-            self.step(
-                *arrival,
-                text!("{what} reaches {name} from {sender}"; name, sender),
-            );
+            let sender = self.node(self.run.event(arrival.cause).node);
+            self.step(*arrival, text!("{what} reaches {name} from {sender}"));
         }
         self.not_an_owner(spread, node, needed.at);
         self.hint(spread, node, Some(deadline));
@@ -92,7 +89,7 @@ impl Narrative<'_> {
         deadline: Deadline<'_>,
     ) -> Option<()> {
         let applied = spread.applied(received.node)?;
-        let (name, what) = (Text::node(received.node), noun(spread.update));
+        let (name, what) = (self.node(received.node), noun(spread.update));
         self.because(
             Some(applied),
             text!(
@@ -100,11 +97,11 @@ impl Narrative<'_> {
                 the_update(spread.update),
                 time(received.at),
                 elapsed(deadline.event.at, applied.at),
-                deadline.action; name
+                deadline.action
             ),
         );
-        self.step(received, text!("{what} reaches {name}"; name));
-        self.step(applied, text!("{name} applies {what}"; name));
+        self.step(received, text!("{what} reaches {name}"));
+        self.step(applied, text!("{name} applies {what}"));
         self.quote_notes(applied);
         let apply = self.run.scenario.replica(received.node)?.apply;
         if apply.delay > Span::ZERO {
@@ -112,7 +109,7 @@ impl Narrative<'_> {
                 None,
                 text!(
                     "{name} is set to wait {} before it applies anything.",
-                    apply.delay; name
+                    apply.delay
                 ),
             );
         } else if apply.workers > 1 {
@@ -120,7 +117,7 @@ impl Narrative<'_> {
                 None,
                 text!(
                     "{name} applies its log with {} workers in parallel.",
-                    apply.workers; name
+                    apply.workers
                 ),
             );
         }
@@ -131,9 +128,9 @@ impl Narrative<'_> {
     }
 
     pub(super) fn dropped(&mut self, update: &Operation, drop: TraceEvent) {
-        let sender = Text::node(self.run.event(drop.cause).node);
-        let (what, receiver) = (the_update(update), Text::node(drop.node));
-        let loss = text!("The message from {sender} with {what} never reached {receiver}"; sender, receiver);
+        let sender = self.node(self.run.event(drop.cause).node);
+        let (what, receiver) = (the_update(update), self.node(drop.node));
+        let loss = text!("The message from {sender} with {what} never reached {receiver}");
         self.explain_drop(drop, loss);
     }
 
@@ -143,23 +140,23 @@ impl Narrative<'_> {
         let What::Drop { from, reason } = drop.what else {
             return;
         };
-        let (sender, receiver) = (Text::node(from), Text::node(drop.node));
+        let (sender, receiver) = (self.node(from), self.node(drop.node));
         let why = match reason {
             DropReason::Cut => text!("the link was cut"),
             DropReason::Loss => text!("the network lost it"),
             DropReason::Corrupted => text!("it was damaged in transit"),
             DropReason::QueueFull => text!("the link's queue was full"),
             DropReason::InboxFull => text!("{}'s inbox was full", self.name(drop.node)),
-            DropReason::ReceiverDown => text!("{receiver} was down"; receiver),
-            DropReason::Unsent => text!("{sender} crashed before it left"; sender),
+            DropReason::ReceiverDown => text!("{receiver} was down"),
+            DropReason::Unsent => text!("{sender} crashed before it left"),
             DropReason::ConnectionReset | DropReason::Unhandled => {
-                text!("{receiver} crashed first"; receiver)
+                text!("{receiver} crashed first")
             }
         };
-        self.because(Some(drop), text!("{loss}: {why}."; loss, why));
+        self.because(Some(drop), text!("{loss}: {why}."));
         self.step(
             drop,
-            text!("the message from {sender} to {receiver} is lost"; sender, receiver),
+            text!("the message from {sender} to {receiver} is lost"),
         );
         let send = self.run.event(drop.cause);
         if reason == DropReason::Loss {
@@ -188,7 +185,7 @@ impl Narrative<'_> {
             return;
         };
         let send = self.run.event(delivery.cause);
-        let (sender, receiver) = (Text::node(from), Text::node(delivery.node));
+        let (sender, receiver) = (self.node(from), self.node(delivery.node));
         let verb = if arrived_at < deadline.event.at {
             "waited in the inbox of"
         } else {
@@ -205,14 +202,14 @@ impl Narrative<'_> {
                 "The message from {sender} with {} {verb} {receiver}{until} {} after {} had {}.",
                 the_update(update),
                 elapsed(deadline.event.at, delivery.at),
-                Text::node(deadline.event.node),
-                deadline.action; sender, receiver
+                self.node(deadline.event.node),
+                deadline.action
             ),
         );
         let reply = self.run.reply(update);
-        let mut text = format!("It was in flight for {}", elapsed(send.at, delivery.at));
+        let mut text = text!("It was in flight for {}", elapsed(send.at, delivery.at));
         if update.is_ok() && reply.event < delivery.event {
-            text += &format!(
+            text += &text!(
                 ", and {} was acknowledged without waiting for it",
                 noun(update)
             );
@@ -220,12 +217,9 @@ impl Narrative<'_> {
         self.continue_with(send, text + ".");
         self.step(
             delivery,
-            text!("{} reaches {receiver} from {sender}", noun(update); sender, receiver),
+            text!("{} reaches {receiver} from {sender}", noun(update)),
         );
-        self.step(
-            send,
-            text!("{sender} sends {} to {receiver}", noun(update); sender, receiver),
-        );
+        self.step(send, text!("{sender} sends {} to {receiver}", noun(update)));
         self.held_up(send, delivery);
     }
 
@@ -248,16 +242,16 @@ impl Narrative<'_> {
             self.dropped(earlier, attempt);
         } else if attempt.event > handler.event {
             let send = run.event(attempt.cause);
-            let (name, sender) = (Text::node(node), Text::node(send.node));
+            let (name, sender) = (self.node(node), self.node(send.node));
             self.because(Some(handler), text!(
                 "{name} got {} at {}, while {}, which came first, was still on its way from {sender}.",
-                the_update(later), time(handler.at), the_update(earlier); name, sender
+                the_update(later), time(handler.at), the_update(earlier)
             ));
             self.step(
                 send,
-                text!("{sender} sends {} to {name}", the_update(earlier); name, sender),
+                text!("{sender} sends {} to {name}", the_update(earlier)),
             );
-            self.step(handler, text!("{name} applies {}", the_update(later); name));
+            self.step(handler, text!("{name} applies {}", the_update(later)));
             self.held_up(send, attempt);
         }
         Some(())
@@ -285,16 +279,16 @@ impl Narrative<'_> {
                 text!(
                     ", compared with {} to {}",
                     rounded(delay(it)),
-                    Text::node(it)
+                    self.node(it)
                 )
             });
             self.because(
                 None,
                 text!(
                     "The link from {} to {} is slow: a message takes about {}{comparison}.",
-                    Text::node(from),
-                    Text::node(to),
-                    rounded(own); comparison
+                    self.node(from),
+                    self.node(to),
+                    rounded(own)
                 ),
             );
         }
@@ -311,17 +305,17 @@ impl Narrative<'_> {
         deadline: Deadline<'_>,
     ) {
         let needed = deadline.event;
-        let (name, what) = (Text::node(needed.node), the_update(spread.update));
+        let (name, what) = (self.node(needed.node), the_update(spread.update));
         let source = if let Some(delivery) = blocked {
             let send = self.run.event(delivery.cause);
-            let (sender, receiver) = (Text::node(send.node), Text::node(delivery.node));
+            let (sender, receiver) = (self.node(send.node), self.node(delivery.node));
             self.because(Some(send), text!(
                 "The message that brought {what} to {receiver} did not leave {sender} until {} after {name} had {}.",
-                elapsed(needed.at, send.at), deadline.action; name, sender, receiver
+                elapsed(needed.at, send.at), deadline.action
             ));
             self.step(
                 send,
-                text!("{sender} sends {} to {receiver}", noun(spread.update); sender, receiver),
+                text!("{sender} sends {} to {receiver}", noun(spread.update)),
             );
             Some(send.node)
         } else if self
@@ -332,7 +326,7 @@ impl Narrative<'_> {
         {
             let text = text!(
                 "{name} had acknowledged {what}, but its data did not show that when it had {}.",
-                deadline.action; name
+                deadline.action
             );
             self.because(Some(needed), text);
             None
@@ -341,7 +335,7 @@ impl Narrative<'_> {
                 Some(needed),
                 text!(
                     "{name} had {} without having applied {what}.",
-                    deadline.action; name
+                    deadline.action
                 ),
             );
             None
@@ -355,8 +349,8 @@ impl Narrative<'_> {
                 Some(answer),
                 text!(
                     "{} had acknowledged {} without waiting for {name}.",
-                    Text::node(answer.node),
-                    noun(spread.update); name
+                    self.node(answer.node),
+                    noun(spread.update)
                 ),
             );
         }
@@ -396,7 +390,7 @@ impl Narrative<'_> {
         if percent > 0 {
             self.because(
                 None,
-                format!("{}'s clock runs {percent}% slow.", self.name(node)),
+                text!("{}'s clock runs {percent}% slow.", self.name(node)),
             );
         }
     }

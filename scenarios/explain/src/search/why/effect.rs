@@ -7,6 +7,7 @@ use seedbed_checkers::checkers::ownership;
 use seedbed_checkers::checkers::story::quote_or_nothing;
 use seedbed_checkers::history::{History, Operation};
 use seedbed_session::evidence::{includes, missed_update};
+use seedbed_text::{Text, text};
 use seedbed_view::view::{IncidentKind, IncidentView};
 
 use super::narrative::Narrative;
@@ -15,8 +16,8 @@ use super::transactions::check_level;
 
 /// The outcome of a rerun, phrased as the remainder of a sentence.
 pub(super) enum Effect {
-    Prevented(String),
-    Persists(String),
+    Prevented(Text),
+    Persists(Text),
 }
 
 /// Returns the effect of a rerun on the incident, or `None` if the rerun is inconclusive.
@@ -39,7 +40,7 @@ pub(super) fn effect(
     {
         if !read.is_ok() {
             return Some(Effect::Prevented(
-                "this read is not served, instead of returning stale data".to_owned(),
+                "this read is not served, instead of returning stale data".into(),
             ));
         }
         let update = missed_update(original, before, narrative.witness())?;
@@ -49,7 +50,7 @@ pub(super) fn effect(
         };
         let value = quote_or_nothing(read.returned());
         if includes(history, read.returned(), update) {
-            return Some(Effect::Prevented(format!(
+            return Some(Effect::Prevented(text!(
                 "this read is up to date: it returns {value}"
             )));
         }
@@ -59,12 +60,12 @@ pub(super) fn effect(
             } else {
                 ": the write has not been acknowledged or seen yet"
             };
-            return Some(Effect::Prevented(format!(
+            return Some(Effect::Prevented(text!(
                 "this read returns {value}, which is then allowed{why}"
             )));
         }
         return (read.returned() == before.returned())
-            .then(|| Effect::Persists(format!("this read still returns {value}")));
+            .then(|| Effect::Persists(text!("this read still returns {value}")));
     }
     if incident.kind == IncidentKind::IsolationAnomaly {
         return isolation_effect(incident, history);
@@ -97,18 +98,18 @@ pub(super) fn effect(
             narrative.subject().is_some_and(Operation::is_update),
         ) {
             (IncidentKind::SplitBrain, _) if incident.guarantees == [ownership::NAME] => {
-                "no key has two owners".to_owned()
+                "no key has two owners".into()
             }
             (IncidentKind::SplitBrain, true) => {
-                "no replaced leader acknowledges a write that is then lost".to_owned()
+                "no replaced leader acknowledges a write that is then lost".into()
             }
             (IncidentKind::SplitBrain, false) => {
-                "no checker finds a stale read from a replaced leader".to_owned()
+                "no checker finds a stale read from a replaced leader".into()
             }
-            (IncidentKind::Outage, _) => "availability stays within its limits".to_owned(),
-            (IncidentKind::LostWrite, _) => "no acknowledged write is lost".to_owned(),
-            (IncidentKind::NoRecovery, _) => "the cluster recovers".to_owned(),
-            (IncidentKind::Divergence, _) => "the replicas converge".to_owned(),
+            (IncidentKind::Outage, _) => "availability stays within its limits".into(),
+            (IncidentKind::LostWrite, _) => "no acknowledged write is lost".into(),
+            (IncidentKind::NoRecovery, _) => "the cluster recovers".into(),
+            (IncidentKind::Divergence, _) => "the replicas converge".into(),
             _ => absence(incident, rerun, title),
         };
         // Log positions show what a failover lost even if the final contents cannot be checked.
@@ -116,11 +117,11 @@ pub(super) fn effect(
         let is_unchecked = !guarantees_hold() && !rerun.violates(incident);
         if narrative.subject().is_some_and(is_failover) && rerun.has_finished && is_unchecked {
             let result = "no failover loses an acknowledged write";
-            return Some(Effect::Prevented(format!("{price}{result}")));
+            return Some(Effect::Prevented(text!("{price}{result}")));
         }
         // A run that was aborted has no incidents either, so check that this run finished.
         let is_clean = rerun.has_finished && guarantees_hold();
-        return is_clean.then(|| Effect::Prevented(format!("{price}{absent}")));
+        return is_clean.then(|| Effect::Prevented(text!("{price}{absent}")));
     }
     similar
         .any(|it| {
@@ -128,19 +129,19 @@ pub(super) fn effect(
                 it.operation == Some(subject.id)
             })
         })
-        .then(|| Effect::Persists(format!("the {title} still occurs")))
+        .then(|| Effect::Persists(text!("the {title} still occurs")))
 }
 
 /// Says that an incident is gone, without claiming more than the checks show. A read may be stale
 /// without violating any of them.
-fn absence(incident: &IncidentView, rerun: &Rerun, title: &str) -> String {
+fn absence(incident: &IncidentView, rerun: &Rerun, title: &str) -> Text {
     let staleness = rerun.outcome.staleness.as_ref();
     let may_be_stale = has_anomaly(&rerun.outcome) || staleness.is_some_and(|it| it.stale > 0);
     match incident.guarantees.first() {
         Some(check) if incident.kind == IncidentKind::StaleRead && may_be_stale => {
-            format!("{check} holds")
+            text!("{check} holds")
         }
-        _ => format!("the run has no {title}"),
+        _ => text!("the run has no {title}"),
     }
 }
 
@@ -150,8 +151,8 @@ fn isolation_effect(incident: &IncidentView, rerun: &History) -> Option<Effect> 
     let (level, report) = check_level(incident, rerun)?;
     let name = level.name();
     match report.verdict(level) {
-        LevelVerdict::Holds => Some(Effect::Prevented(format!("{name} holds"))),
-        LevelVerdict::Violated(_) => Some(Effect::Persists(format!("{name} is still violated"))),
+        LevelVerdict::Holds => Some(Effect::Prevented(text!("{name} holds"))),
+        LevelVerdict::Violated(_) => Some(Effect::Persists(text!("{name} is still violated"))),
         LevelVerdict::Undecided(_) => None,
     }
 }

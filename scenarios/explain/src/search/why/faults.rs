@@ -1,37 +1,38 @@
 //! The words for faults in an explanation.
 
 use seedbed_sim::{Fault, NodeId};
+use seedbed_text::{Text, text};
 use seedbed_view::view::FaultView;
 
 use super::narrative::{Narrative, time};
 
 impl Narrative<'_> {
     /// Returns the sentence that describes a fault in the cause.
-    pub(super) fn fault_statement(&self, fault: &FaultView) -> String {
-        let end = fault.to.map_or("the end".to_owned(), time);
-        let period = format!("from {} to {end}", time(fault.from));
+    pub(super) fn fault_statement(&self, fault: &FaultView) -> Text {
+        let end = fault.to.map_or("the end".into(), time);
+        let period = text!("from {} to {end}", time(fault.from));
         match &fault.fault {
-            Fault::Crash { node } => format!("{} was down {period}.", self.name(*node)),
-            Fault::Pause { node } => format!("{} was paused {period}.", self.name(*node)),
+            Fault::Crash { node } => text!("{} was down {period}.", self.name(*node)),
+            Fault::Pause { node } => text!("{} was paused {period}.", self.name(*node)),
             Fault::Partition { sides, .. } => {
-                format!("The network was split {period}: {}.", self.sides(sides))
+                text!("The network was split {period}: {}.", self.sides(sides))
             }
             // The view names both directions of a link if they were cut together.
             Fault::Cut { .. } => {
-                format!(
+                text!(
                     "The link {} was cut {period}.",
                     fault.what.trim_start_matches("cut ")
                 )
             }
-            _ => format!("A fault was active {period}: {}.", fault.what),
+            _ => text!("A fault was active {period}: {}.", fault.what),
         }
     }
 
     /// Returns the short name of a fault, such as `crash leader`.
-    pub(super) fn fault_name(&self, fault: &FaultView) -> String {
+    pub(super) fn fault_name(&self, fault: &FaultView) -> Text {
         match &fault.fault {
-            Fault::Partition { sides, .. } => format!("partition {}", self.sides(sides)),
-            _ => fault.what.clone(),
+            Fault::Partition { sides, .. } => text!("partition {}", self.sides(sides)),
+            _ => fault.what.clone().into(),
         }
     }
 

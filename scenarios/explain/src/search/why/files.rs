@@ -4,6 +4,7 @@
 use seedbed_model::families::{FileFact, Harness};
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_sim::NodeId;
+use seedbed_text::{Text, text};
 
 use super::carriers::Carriers;
 use super::messages::CONTINUATION_MAX;
@@ -56,14 +57,14 @@ impl Narrative<'_> {
             };
             let ending = match fact.changed_at {
                 Some(at) if at <= send.at + CONTINUATION_MAX => {
-                    format!(". The power cut at {} lost that change", time(crash.at))
+                    text!(". The power cut at {} lost that change", time(crash.at))
                 }
-                None if crash.at <= send.at + CONTINUATION_MAX => String::new(),
+                None if crash.at <= send.at + CONTINUATION_MAX => Text::new(),
                 _ => continue,
             };
             self.because(
                 Some(note),
-                format!(
+                text!(
                     "{} answered `{}` at {}, but {}{ending}.",
                     self.name(note.node),
                     send.about,
@@ -78,7 +79,7 @@ impl Narrative<'_> {
                     && other.changed_at.is_some_and(|at| at <= send.at)
             });
             for (it, other) in others.take(NAMED_MAX) {
-                self.continue_with(*it, format!("It also {}.", other.omission));
+                self.continue_with(*it, text!("It also {}.", other.omission));
             }
             self.step_from_trace(crash);
             named.push(note.node);
@@ -112,11 +113,11 @@ impl Narrative<'_> {
             let sentences = Vec::from_iter(found.iter().take(NAMED_MAX).map(|it| &*it.1.sentence));
             self.because(
                 Some(note),
-                format!(
+                text!(
                     "Before its restart at {}, {} {}.",
                     time(note.at),
                     self.name(note.node),
-                    sentences.join(". It ")
+                    Text::join(&sentences, ". It ")
                 ),
             );
         }

@@ -11,6 +11,7 @@ use seedbed_model::trace::{TraceEvent, What};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_session::evidence::missed_update;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_text::{Piece, Text, text};
 
 use super::carriers::Carriers;
 use super::narrative::{Narrative, time};
@@ -61,13 +62,13 @@ impl<'a> Narrative<'a> {
         let (first, node) = (self.name(accepted.node), self.name(answer.node));
         let [request, question] = [update, reader].map(|it| shorten(&harness.to_statement(it)));
         let acknowledgement = self.original_answer(update);
-        let acknowledged = acknowledgement.map_or(String::new(), |it| {
+        let acknowledged = acknowledgement.map_or(Text::new(), |it| {
             let who = if it.node == accepted.node {
                 "it"
             } else {
                 self.name(it.node)
             };
-            format!(", which {who} acknowledged at {}", time(it.at))
+            text!(", which {who} acknowledged at {}", time(it.at))
         });
         let reached = Vec::from_iter(carriers.arrivals.keys().copied());
         let only = if reached.contains(&answer.node) {
@@ -77,14 +78,14 @@ impl<'a> Narrative<'a> {
         };
         self.because(
             Some(accepted),
-            format!("{first} received `{request}`{acknowledged}."),
+            text!("{first} received `{request}`{acknowledged}."),
         );
         if let Some(send) = acknowledgement.filter(|it| it.node != accepted.node) {
             self.early_acknowledgement(send, &carriers, value);
         }
         self.because(
             None,
-            format!(
+            text!(
                 "When {node} answered `{question}` at {}, {value} had reached {only}{}.",
                 time(answer.at),
                 self.names(&reached)
@@ -121,7 +122,7 @@ impl<'a> Narrative<'a> {
         self.step_reply(update);
         self.because(
             None,
-            format!(
+            text!(
                 "This is inferred from where the number {value} appears in messages. It may be \
                  wrong if the program encodes values, or uses that number for something else."
             ),
@@ -162,8 +163,8 @@ impl<'a> Narrative<'a> {
         let direct = Vec::from_iter(carriers.losses.iter().filter(|it| it.node == node));
         if let Some(first) = direct.first() {
             let subject = match direct.len() {
-                1 => format!("The only message that carried {value} to {name} by then"),
-                count => format!(
+                1 => text!("The only message that carried {value} to {name} by then"),
+                count => text!(
                     "All {count} messages that carried {value} to {name} by then were lost. The \
                      first"
                 ),
@@ -172,7 +173,7 @@ impl<'a> Narrative<'a> {
             self.lost(
                 **first,
                 &if is_in_flight {
-                    format!("A message that carried {value} to {name}")
+                    text!("A message that carried {value} to {name}")
                 } else {
                     subject
                 },
@@ -180,7 +181,7 @@ impl<'a> Narrative<'a> {
         } else if let Some(send) = carriers.first_sent.filter(|_| carriers.late.is_none()) {
             self.because(
                 Some(send),
-                format!(
+                text!(
                     "The first message that carried {value} to {name}, `{}` from {}, was sent \
                      only at {}. It had not arrived by the end of the run.",
                     send.about,
@@ -192,9 +193,7 @@ impl<'a> Narrative<'a> {
         } else if carriers.late.is_none() {
             self.because(
                 None,
-                format!(
-                    "No node had sent {value} to {name}, and no later message brought it there."
-                ),
+                text!("No node had sent {value} to {name}, and no later message brought it there."),
             );
             if let Some(loss) = carriers
                 .losses
@@ -204,7 +203,7 @@ impl<'a> Narrative<'a> {
                 let relay = self.name(loss.node);
                 self.lost(
                     *loss,
-                    &format!(
+                    &text!(
                         "{relay} might have passed it on, but the message that carried it there"
                     ),
                 );
@@ -215,7 +214,7 @@ impl<'a> Narrative<'a> {
                 let send = self.run.event(late.cause);
                 self.because(
                     Some(late),
-                    format!(
+                    text!(
                         "{value} reached {name} only at {}, in `{}` that {} sent at {}.",
                         time(late.at),
                         late.about,
@@ -226,7 +225,7 @@ impl<'a> Narrative<'a> {
                 self.step_from_trace(late);
             }
             None if direct.is_empty() => {}
-            None => self.because(None, format!("No later message brought {value} to {name}.")),
+            None => self.because(None, text!("No later message brought {value} to {name}.")),
         }
         if let Some(crash) = carriers
             .crashes
@@ -239,9 +238,9 @@ impl<'a> Narrative<'a> {
     }
 
     /// Completes a sentence about a lost message, and names the fault.
-    fn lost(&mut self, drop: TraceEvent, subject: &str) {
+    fn lost(&mut self, drop: TraceEvent, subject: &Text) {
         let send = self.run.event(drop.cause);
-        let text = format!(
+        let text = text!(
             "{subject}, `{}` from {}, was lost at {}",
             send.about,
             self.name(send.node),
@@ -254,7 +253,7 @@ impl<'a> Narrative<'a> {
         let name = self.name(crash.node);
         self.because(
             Some(crash),
-            format!(
+            text!(
                 "{name} crashed at {} after receiving {value}, and did not receive it again. It \
                  probably kept {value} only in memory.",
                 time(crash.at)
@@ -277,25 +276,22 @@ impl<'a> Narrative<'a> {
         };
         let response = run.between(arrival.event, answer.event).find(is_response);
         let reaction = match response.filter(|_| run.scenario.client(from).is_none()) {
-            Some(it) => format!(
+            Some(it) => text!(
                 ", and answered `{}`. It had refused {value}, or had not applied it yet",
                 it.about
             ),
-            None => ". It had probably not applied it yet, or had discarded it".to_owned(),
+            None => ". It had probably not applied it yet, or had discarded it".into(),
         };
         self.because(
             Some(arrival),
-            format!(
+            text!(
                 "{name} had received {value} at {}, in `{}` from {sender}{reaction}.",
                 time(arrival.at),
                 arrival.about
             ),
         );
         if acknowledgement.is_some_and(|it| it.event < arrival.event) {
-            self.because(
-                None,
-                "The acknowledgement came before that copy arrived.".to_owned(),
-            );
+            self.because(None, "The acknowledgement came before that copy arrived.");
         }
         self.step_from_trace(arrival);
         self.quote_log(
@@ -322,7 +318,7 @@ impl<'a> Narrative<'a> {
             .filter(|it| carriers.has(it.node));
         let mut quoted = SortedSet::new();
         for arrival in holders.take(QUOTES_MAX) {
-            let opening = format!("After it had received {value},");
+            let opening = text!("After it had received {value},");
             let is_from_answerer = |it: TraceEvent| matches!(it.what, What::Deliver { from, .. } if from == answer.node);
             self.quote_log(*arrival, answer, &opening, &is_from_answerer, &mut quoted);
         }
@@ -331,7 +327,7 @@ impl<'a> Narrative<'a> {
                 node: answer.node,
                 ..acknowledged
             };
-            let opening = format!("While it lacked {value},");
+            let opening = text!("While it lacked {value},");
             self.quote_log(since, answer, &opening, &|_| true, &mut quoted);
         }
     }
@@ -342,7 +338,7 @@ impl<'a> Narrative<'a> {
         &mut self,
         since: TraceEvent,
         until: TraceEvent,
-        opening: &str,
+        opening: impl Piece,
         matches: &dyn Fn(TraceEvent) -> bool,
         quoted: &mut SortedSet<String>,
     ) {
@@ -362,9 +358,9 @@ impl<'a> Narrative<'a> {
         let line = text.splitn(3, ": ").last().unwrap_or_default();
         let trigger = match handler.what {
             What::Deliver { from, .. } => {
-                format!(", on `{}` from {}", handler.about, self.name(from))
+                text!(", on `{}` from {}", handler.about, self.name(from))
             }
-            _ => String::new(),
+            _ => Text::new(),
         };
         let (name, at) = (self.name(note.node), time(note.at));
         if !quoted.insert(line.to_owned()) {
@@ -372,7 +368,7 @@ impl<'a> Narrative<'a> {
         }
         self.because(
             Some(note),
-            format!("{opening} {name} logged \"{line}\" at {at}{trigger}."),
+            text!("{opening} {name} logged \"{line}\" at {at}{trigger}."),
         );
     }
 
@@ -392,7 +388,7 @@ impl<'a> Narrative<'a> {
         let direction = if missing > 0 { "less" } else { "more" };
         self.because(
             Some(answer),
-            format!(
+            text!(
                 "{name} returned {} {direction} than the sum of the acknowledged additions.",
                 missing.abs()
             ),
@@ -410,13 +406,13 @@ impl<'a> Narrative<'a> {
         let before_crash = |it: &&Operation| crash.is_some_and(|crash| it.invoked_by < crash.event);
         let forgotten = Vec::from_iter(additions.iter().copied().filter(before_crash));
         if self.overwrite(EventId(1), answer.event, None).is_some() {
-            self.because(None, "That probably lost an addition.".to_owned());
+            self.because(None, "That probably lost an addition.");
         } else if self.old_value(read.invoked_by, answer).is_some() {
             self.step_invocation(read);
         } else if let Some(crash) = crash.filter(|_| sum(&forgotten) == missing) {
             self.because(
                 Some(crash),
-                format!(
+                text!(
                     "That matches the {} before {name} crashed at {}, so it probably kept the \
                      counter only in memory.",
                     counted(forgotten.len(), "addition"),
@@ -428,7 +424,7 @@ impl<'a> Narrative<'a> {
         } else if sum(&unheard) == missing {
             self.because(
                 None,
-                format!(
+                text!(
                     "That matches the {} for which no message reached {name}, which is the \
                      probable cause.",
                     counted(unheard.len(), "addition")
@@ -440,7 +436,7 @@ impl<'a> Narrative<'a> {
             {
                 self.lost(
                     *drop,
-                    &format!(
+                    &text!(
                         "The message that followed the addition of {}",
                         amount(addition)
                     ),
@@ -451,8 +447,7 @@ impl<'a> Narrative<'a> {
             self.because(
                 None,
                 "No lost message or crash matches that amount, so the cause is unknown. Check how \
-                 a node merges a message that is old, repeated or out of order."
-                    .to_owned(),
+                 a node merges a message that is old, repeated or out of order.",
             );
             self.mention_faults(Instant::ZERO, answer.at, &|_| true);
         }

@@ -3,6 +3,7 @@
 use seedbed_checkers::checkers::CheckId;
 use seedbed_session::Session;
 use seedbed_sim::Seed;
+use seedbed_text::Text;
 use seedbed_view::view::{ExplanationView, IncidentKind, IncidentView};
 
 use super::Progress;
@@ -102,13 +103,7 @@ fn describe(shrunk: &Shrunk, program: &str) -> Vec<String> {
         ),
         "It is a separate run: the names, keys and times below are its own, and its cause may differ.".to_owned(),
     ];
-    lines.extend(
-        shrunk
-            .violation
-            .story
-            .iter()
-            .map(|line| with_colon(line.trim())),
-    );
+    lines.extend(shrunk.violation.story.iter().map(with_colon));
     lines.extend(
         shrunk
             .reasons
@@ -125,11 +120,10 @@ fn describe(shrunk: &Shrunk, program: &str) -> Vec<String> {
 }
 
 /// Replaces the gap between a line's time and its event with a colon.
-fn with_colon(line: &str) -> String {
-    if line.starts_with(|it: char| it.is_ascii_digit()) {
-        line.replacen("  ", ": ", 1)
-    } else {
-        line.to_owned()
+fn with_colon(line: &Text) -> String {
+    match line.split_date() {
+        Some((at, event)) => format!("{at}: {}", event.trim_end()),
+        None => line.trim().to_owned(),
     }
 }
 

@@ -69,7 +69,6 @@ mod report;
 mod reruns;
 mod robustness;
 mod stores;
-mod text;
 mod transactions;
 mod writes;
 
@@ -96,9 +95,7 @@ pub fn trace(scenario: &Scenario, finished: &Session, incident: &IncidentView) -
     match Recording::new(scenario, finished) {
         Some(run) => investigate(&run, incident).finish(),
         None => ExplanationView {
-            cause: vec![plain(
-                "This run kept no trace, so the cause is unknown.".to_owned(),
-            )],
+            cause: vec![plain("This run kept no trace, so the cause is unknown.")],
             ..ExplanationView::default()
         },
     }

@@ -11,9 +11,8 @@ use seedbed_model::trace::{TraceEvent, What};
 use seedbed_report::{Diagnosis, StoryLine};
 use seedbed_session::evidence::{Recording, ValueChange, is_counter, missed_update};
 use seedbed_sim::{Instant, NodeId, Span};
+use seedbed_text::{Part, Text, text};
 use seedbed_view::view::{ExplanationView, FaultView, IncidentKind, IncidentView, StatementView};
-
-use super::text::{Text, text};
 
 const STORY_MIN: usize = 3;
 const STORY_MAX: usize = 7;
@@ -37,7 +36,7 @@ pub(super) struct Narrative<'a> {
     mechanism: Option<Range<usize>>,
     /// The story's entries in order of importance. If the story is too long, the last entries are
     /// dropped.
-    story: Vec<(TraceEvent, String)>,
+    story: Vec<(TraceEvent, Text)>,
 }
 
 /// A fault that is mentioned in the explanation's cause.
@@ -61,9 +60,14 @@ impl<'a> Narrative<'a> {
         }
     }
 
-    /// Returns a node's name without a label. [`Text::node`] gives it one.
+    /// Returns a node's name without a label. [`node`](Self::node) gives it one.
     pub(super) fn name(&self, node: NodeId) -> &'a str {
         self.run.scenario.name(node)
+    }
+
+    /// Returns a node as a part of a sentence, where its first mention gets its label.
+    pub(super) fn node(&self, node: NodeId) -> Text {
+        Text::part(Part::Node(node), self.name(node))
     }
 
     /// Lists node names as `a`, `a and b`, `a, b and c`, or `a, b, c and 5 others`.
@@ -75,7 +79,7 @@ impl<'a> Narrative<'a> {
     /// Like [`names`](Self::names), but a single node has its label.
     pub(super) fn nodes(&self, nodes: &[NodeId]) -> Text {
         match nodes {
-            [node] => Text::node(*node),
+            [node] => self.node(*node),
             _ => self.names(nodes).into(),
         }
     }
@@ -85,8 +89,8 @@ impl<'a> Narrative<'a> {
     }
 
     /// Describes an update together with its client, for example `ann's write of "x"`.
-    pub(super) fn by_client(&self, operation: &Operation) -> String {
-        format!("{}'s {}", self.client(operation), update_noun(operation))
+    pub(super) fn by_client(&self, operation: &Operation) -> Text {
+        text!("{}'s {}", self.client(operation), update_noun(operation))
     }
 
     pub(super) fn is_about_counter(&self) -> bool {
@@ -120,19 +124,19 @@ impl<'a> Narrative<'a> {
     }
 
     /// Adds a sentence to the cause that makes sense only after the previous one.
-    pub(super) fn continue_with(&mut self, event: TraceEvent, text: String) {
+    pub(super) fn continue_with(&mut self, event: TraceEvent, text: Text) {
         self.add_cause(Some(event), &text.into(), SentenceRole::Sequel);
     }
 
     /// Adds a dependency cycle to the cause. A short report leaves it out.
     pub(super) fn because_of_cycle(&mut self, cycle: &str) {
-        let text = format!("The dependencies form a cycle: {cycle}.");
+        let text = text!("The dependencies form a cycle: {cycle}.");
         self.add_cause(None, &text.into(), SentenceRole::Detail);
     }
 
     /// Adds a sentence to the cause unless it is already there, and returns its index.
     fn add_cause(&mut self, event: Option<TraceEvent>, text: &Text, role: SentenceRole) -> usize {
-        let text = self.render(text, event.map_or(self.incident.at, |it| it.at));
+        let text = self.with_labels(text, event.map_or(self.incident.at, |it| it.at));
         let known = self.cause.iter().position(|it| it.text == text);
         known.unwrap_or_else(|| {
             self.cause.push(Sentence { event, text, role });
@@ -153,19 +157,28 @@ impl<'a> Narrative<'a> {
         self.cause.iter().any(|it| it.event == Some(event))
     }
 
-    fn render(&self, text: &Text, at: Instant) -> String {
-        text.render(self.run.scenario, &self.run.session.labels(), at)
+    /// Gives the first mention of each node the label that the node has at `at`.
+    fn with_labels(&self, text: &Text, at: Instant) -> Text {
+        let (labels, mut mentioned) = (self.run.session.labels(), Vec::new());
+        text.render(|part, name| match part {
+            Part::Node(node) if mentioned.contains(&node) => Some(name.to_owned()),
+            Part::Node(node) => {
+                mentioned.push(node);
+                Some(labels.label(node, at).to_owned())
+            }
+            _ => None,
+        })
     }
 
     /// Returns the sentence at the given index in the cause.
-    pub(super) fn cause_text(&self, statement: usize) -> &str {
+    pub(super) fn cause_text(&self, statement: usize) -> &Text {
         &self.cause[statement].text
     }
 
     /// Adds an event to the story, unless it is already there.
     pub(super) fn step(&mut self, event: TraceEvent, text: impl Into<Text>) {
         if self.story.iter().all(|(it, _)| it.event != event.event) {
-            let text = self.render(&text.into(), event.at);
+            let text = self.with_labels(&text.into(), event.at);
             self.story.push((event, text));
         }
     }
@@ -187,23 +200,23 @@ impl<'a> Narrative<'a> {
         let key = object(operation);
         let quote = |value| quote_or_nothing(Some(value));
         let action = match &operation.function {
-            Function::Write(value) => format!("writes {key} = {}", quote(value)),
+            Function::Write(value) => text!("writes {key} = {}", quote(value)),
             Function::CompareAndSet { new, .. } => {
-                format!("begins a compare-and-set of {key} to {}", quote(new))
+                text!("begins a compare-and-set of {key} to {}", quote(new))
             }
-            Function::Add(amount) => format!("adds {amount} to {key}"),
-            Function::Insert(element) => format!("inserts {} into {key}", quote(element)),
-            Function::Append(element) => format!("appends {} to {key}", quote(element)),
-            Function::Remove(element) => format!("removes {} from {key}", quote(element)),
-            Function::Create(value) => format!("creates {} in {key}", quote(value)),
-            Function::Execute(statement) => format!("executes {}", quote(statement)),
-            Function::Read => format!("begins to read {key}"),
-            Function::Delete => format!("deletes {key}"),
-            _ => format!("requests {} on {key}", the_update(operation)),
+            Function::Add(amount) => text!("adds {amount} to {key}"),
+            Function::Insert(element) => text!("inserts {} into {key}", quote(element)),
+            Function::Append(element) => text!("appends {} to {key}", quote(element)),
+            Function::Remove(element) => text!("removes {} from {key}", quote(element)),
+            Function::Create(value) => text!("creates {} in {key}", quote(value)),
+            Function::Execute(statement) => text!("executes {}", quote(statement)),
+            Function::Read => text!("begins to read {key}"),
+            Function::Delete => text!("deletes {key}"),
+            _ => text!("requests {} on {key}", the_update(operation)),
         };
         self.step(
             self.run.event(operation.invoked_by),
-            format!("{} {action}", self.client(operation)),
+            text!("{} {action}", self.client(operation)),
         );
     }
 
@@ -211,34 +224,34 @@ impl<'a> Narrative<'a> {
         let (client, what) = (self.client(operation), the_update(operation));
         let text = match operation.completion() {
             Some(Completion::Ok(_)) if operation.is_update() => {
-                format!("{client} is told that {what} succeeded")
+                text!("{client} is told that {what} succeeded")
             }
-            Some(Completion::Ok(value)) => format!(
+            Some(Completion::Ok(value)) => text!(
                 "{client} reads {} and gets {}",
                 object(operation),
                 quote_or_nothing(value.as_ref())
             ),
             Some(Completion::Fail(reason)) => {
-                format!("{client} is told that {what} failed ({reason})")
+                text!("{client} is told that {what} failed ({reason})")
             }
-            Some(Completion::Info(reason)) => format!("{client} gives up on {what} ({reason})"),
+            Some(Completion::Info(reason)) => text!("{client} gives up on {what} ({reason})"),
             None => return,
         };
         self.step(self.run.reply(operation), text);
     }
 
     pub(super) fn step_change(&mut self, key: &str, change: &ValueChange) {
-        let node = Text::node(change.handler.node);
+        let node = self.node(change.handler.node);
         let (before, after) = (
             quote_or_nothing(change.before.as_ref()),
             quote_or_nothing(change.after.as_ref()),
         );
         let text = match (change.handler.what, &change.before, &change.after) {
-            (What::Boot { .. }, _, None) => text!("{node} restarts without {key}"; node),
-            (What::Boot { .. }, ..) => text!("{node} restarts with {key} = {after}"; node),
-            (_, None, _) => text!("{node} stores {key} = {after}"; node),
-            (_, _, None) => text!("{node} removes {key}"; node),
-            _ => text!("{node} changes {key} from {before} to {after}"; node),
+            (What::Boot { .. }, _, None) => text!("{node} restarts without {key}"),
+            (What::Boot { .. }, ..) => text!("{node} restarts with {key} = {after}"),
+            (_, None, _) => text!("{node} stores {key} = {after}"),
+            (_, _, None) => text!("{node} removes {key}"),
+            _ => text!("{node} changes {key} from {before} to {after}"),
         };
         self.step(change.handler, text);
     }
@@ -253,10 +266,18 @@ impl<'a> Narrative<'a> {
             .collect();
         if notes.len() <= 2 {
             for note in notes {
-                let text = self.trace_text(note).replacen(": ", " reported: ", 1);
-                self.because(Some(note), text + ".");
+                self.quote_note(note);
             }
         }
+    }
+
+    pub(super) fn quote_note(&mut self, note: TraceEvent) {
+        let (name, line) = (self.name(note.node), self.trace_text(note));
+        let text = match line.strip_prefix(&format!("{name}: ")) {
+            Some(words) => format!("{name} reported: {words}."),
+            None => line + ".",
+        };
+        self.because(Some(note), text);
     }
 
     /// Mentions the last two relevant faults that were active at any time between `from` and `to`.
@@ -320,7 +341,7 @@ impl<'a> Narrative<'a> {
     }
 
     /// States that the settings permit the incident.
-    pub(super) fn permit(&mut self, text: String) {
+    pub(super) fn permit(&mut self, text: Text) {
         self.permission = Some(self.cause.len());
         self.cause.push(Sentence::reason(None, text));
     }
@@ -334,7 +355,7 @@ impl<'a> Narrative<'a> {
     }
 
     /// Returns the sentences of the cause. The list is empty if no rule found a cause.
-    pub(super) fn sentences(&self) -> Vec<String> {
+    pub(super) fn sentences(&self) -> Vec<Text> {
         self.cause.iter().map(|it| it.text.clone()).collect()
     }
 
@@ -369,14 +390,14 @@ impl<'a> Narrative<'a> {
             reasons.pop();
         }
         diagnosis.cause = match (&reasons[..], self.cause.last()) {
-            ([first, .., last], _) => format!("{} {}", first.text, last.text),
+            ([first, .., last], _) => text!("{} {}", first.text, last.text),
             ([only], _) => only.text.clone(),
             // Nothing in the trace says which of the faults mattered to an outside program.
             ([], Some(_)) if self.run.scenario.family().harness().is_some() => {
-                self.sentences().join(" ")
+                Text::join(self.sentences(), " ")
             }
             ([], Some(last)) => last.text.clone(),
-            ([], None) => "The trace shows no mechanism.".to_owned(),
+            ([], None) => "The trace shows no mechanism.".into(),
         };
         diagnosis.anomaly.clone_from(&self.incident.title);
         diagnosis.checks.clone_from(&self.incident.guarantees);
@@ -390,7 +411,7 @@ impl<'a> Narrative<'a> {
         if self.cause.is_empty() {
             self.because(
                 None,
-                format!(
+                text!(
                     "No cause was found in the trace. What happened: {}.",
                     self.incident.summary
                 ),
@@ -416,7 +437,7 @@ impl<'a> Narrative<'a> {
             story.insert(
                 index,
                 StatementView {
-                    text: format!("{}: {text}.", time(event.at)),
+                    text: text!("{}: {text}.", time(event.at)),
                     event: Some(event.event),
                 },
             );
@@ -439,23 +460,19 @@ impl<'a> Narrative<'a> {
 }
 
 /// Returns a statement that does not refer to an event.
-pub(super) fn plain(text: String) -> StatementView {
+pub(super) fn plain(text: impl Into<Text>) -> StatementView {
+    let text = text.into();
     StatementView { text, event: None }
 }
 
 /// Formats an instant without trailing zeros.
-pub(super) fn time(at: Instant) -> String {
-    let exact = seedbed_report::text::shown_time(at).to_string();
-    if at >= Instant::ZERO + Span::LONG {
-        return exact;
+pub(super) fn time(at: Instant) -> Text {
+    let at = seedbed_report::text::shown_time(at);
+    let time = Span::from_micros(at.as_nanos() / 1_000);
+    if time >= Span::LONG {
+        return text!("{at}");
     }
-    format!(
-        "{} ms",
-        exact
-            .trim_end_matches(" ms")
-            .trim_end_matches('0')
-            .trim_end_matches('.')
-    )
+    Text::part(Part::Millis(time), format!("{} ms", time.as_millis_f64()))
 }
 
 /// Returns the time from `from` to `to`, rounded to three significant digits.

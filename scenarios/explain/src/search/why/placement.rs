@@ -4,6 +4,7 @@
 use seedbed_checkers::checkers::story::the_update;
 use seedbed_model::trace::TraceEvent;
 use seedbed_sim::{Instant, NodeId, Span};
+use seedbed_text::{Text, text};
 
 use super::narrative::{Narrative, noun};
 use super::propagation::Propagation;
@@ -36,12 +37,12 @@ impl Narrative<'_> {
             } else {
                 ""
             };
-            self.reassigned(loss, format!(
+            self.reassigned(loss, text!(
                 "{name} was not a replica of {key} at the time of {what}: {} had moved the key away from it.{copy}", loss.setting
             ));
             self.reassigned(
                 gain,
-                format!(
+                text!(
                     "{name} became a replica of {key} again with {}.",
                     gain.setting
                 ),
@@ -49,7 +50,7 @@ impl Narrative<'_> {
         } else {
             self.reassigned(
                 gain,
-                format!(
+                text!(
                     "{name} became a replica of {key} only after {what}, with {}.",
                     gain.setting
                 ),
@@ -76,21 +77,21 @@ impl Narrative<'_> {
         let node = *holders.first()?;
         let all = self.reassignments(key, node);
         let loss = all.iter().rfind(|it| !it.is_gain && it.at <= moment.at)?;
-        self.reassigned(loss, format!(
+        self.reassigned(loss, text!(
             "Only {} had {}, and {} moved {key} away from {}. The key's new replicas never got a copy.",
             self.names(&holders), the_update(spread.update), loss.setting, self.name(node)
         ));
         Some(())
     }
 
-    fn reassigned(&mut self, change: &Reassignment, text: String) {
+    fn reassigned(&mut self, change: &Reassignment, text: Text) {
         let event = self.run.event_at(change.at);
         self.because(Some(event), text);
         if event.at == change.at {
             let name = self.name(event.node);
             self.step(
                 event,
-                format!("{name} begins the change: {}", change.setting.action()),
+                text!("{name} begins the change: {}", change.setting.action()),
             );
         }
     }

@@ -5,10 +5,10 @@ use seedbed_checkers::history::Operation;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_session::evidence::{missed_update, shows};
 use seedbed_sim::{EventId, NodeId};
+use seedbed_text::text;
 
 use super::narrative::{Narrative, elapsed, noun};
 use super::propagation::{Deadline, Propagation};
-use super::text::{Text, text};
 
 impl Narrative<'_> {
     pub(super) fn stale_read(&mut self) -> Option<()> {
@@ -25,16 +25,16 @@ impl Narrative<'_> {
                 .filter(|it| it.node != answer.node && it.at >= leaders.new.from)
         {
             let (old, new) = (
-                Text::node(answer.node),
-                Text::node(run.node(&leaders.new.leader)?),
+                self.node(answer.node),
+                self.node(run.node(&leaders.new.leader)?),
             );
             self.because(Some(answer), text!(
                 "{old} answered the read as leader {} after {new} had replaced it, and {} had gone to {}.",
-                elapsed(leaders.new.from, answer.at), the_update(update), Text::node(accepted.node); old, new
+                elapsed(leaders.new.from, answer.at), the_update(update), self.node(accepted.node)
             ));
             self.step(
                 answer,
-                text!("{old} answers the read, still acting as leader"; old),
+                text!("{old} answers the read, still acting as leader"),
             );
             return self.unnoticed_promotion(leaders, answer);
         }
@@ -78,10 +78,10 @@ impl Narrative<'_> {
         }
         // A key that moves between nodes has no replicas that an update could be on its way to.
         if run.scenario.descriptor().moves_keys {
-            let writer = Text::node(run.answer(update)?.node);
-            let (reader, what) = (Text::node(answer.node), the_update(update));
+            let writer = self.node(run.answer(update)?.node);
+            let (reader, what) = (self.node(answer.node), the_update(update));
             let text = text!(
-                "{reader} answered the read without {what}, which {writer} had acknowledged."; reader, writer
+                "{reader} answered the read without {what}, which {writer} had acknowledged."
             );
             self.because(Some(answer), text);
             return Some(());
@@ -93,7 +93,7 @@ impl Narrative<'_> {
             answer,
             text!(
                 "{} answers the read without {}",
-                Text::node(answer.node),
+                self.node(answer.node),
                 noun(update)
             ),
         );
@@ -130,12 +130,12 @@ impl Narrative<'_> {
             .collect();
         let index = handlers.partition_point(|it| run.epoch(accepted.node, *it) < Some(new));
         let entry = run.event(*handlers.get(index)?);
-        let (name, other) = (Text::node(answer.node), Text::node(accepted.node));
+        let (name, other) = (self.node(answer.node), self.node(accepted.node));
         self.because(Some(answer), text!(
             "{name} answered the read while it was still in epoch {old}. {other} had been in epoch {new} for {}, and had acknowledged {} without it.",
-            elapsed(entry.at, answer.at), the_update(update); name, other
+            elapsed(entry.at, answer.at), the_update(update)
         ));
-        self.step(entry, text!("{other} enters epoch {new}"; other));
+        self.step(entry, text!("{other} enters epoch {new}"));
         // A service that announces an epoch records its reason in a note.
         let decision = run
             .ancestors(entry.event)
@@ -185,12 +185,12 @@ impl Narrative<'_> {
             text!(
                 "{client} had already read {} = {} from {sources}.",
                 object(earlier),
-                quote_or_nothing(earlier.returned()); sources
+                quote_or_nothing(earlier.returned())
             )
         } else if nodes != asked && shows(earlier.returned(), update) {
             text!(
                 "An earlier read by {client}, answered by {sources}, had already seen {}.",
-                noun(update); sources
+                noun(update)
             )
         } else {
             return None;
@@ -214,7 +214,7 @@ impl Narrative<'_> {
             .find(|it| it.node == answer.node && it.took().is_some())?;
         self.step(
             arrival,
-            text!("the read reaches {}", Text::node(arrival.node)),
+            text!("the read reaches {}", self.node(arrival.node)),
         );
         self.not_arrived(
             spread,
@@ -237,7 +237,7 @@ impl Narrative<'_> {
             .filter(|it| it.id != first.id)?;
         self.because(
             Some(run.reply(read)),
-            format!(
+            text!(
                 "The read returned {} siblings, because {} did not replace {}.",
                 values.len(),
                 the_update(last),

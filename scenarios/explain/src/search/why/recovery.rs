@@ -6,11 +6,11 @@ use std::cmp::Reverse;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_ordered::SortedSet;
 use seedbed_sim::{DiskFaultKind, EventId, Fault, Instant, NodeId, Span};
+use seedbed_text::{Text, text};
 use seedbed_view::view::Window;
 
 use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{delivery_behind, stops};
-use super::text::{Text, text};
 
 /// The minimum loss rate that is reported. Retransmission masks lower rates, so reporting them
 /// would be misleading.
@@ -30,7 +30,7 @@ impl Narrative<'_> {
                 self.lossy_link(&links).or_else(|| self.slow_link(&links))
             })
             .or_else(|| self.damaged_disk())?;
-        self.because(None, format!("In the end, {}.", self.incident.summary));
+        self.because(None, text!("In the end, {}.", self.incident.summary));
         Some(())
     }
 
@@ -41,10 +41,10 @@ impl Narrative<'_> {
         let mut events = self.run.between(EventId(1), end.max(self.incident.event));
         let halt = events.find(|event| matches!(event.what, What::Halt { .. }));
         if let Some(halt) = halt.filter(|halt| !self.mentions(*halt)) {
-            let (node, at, reason) = (Text::node(halt.node), time(halt.at), self.halt_reason(halt));
+            let (node, at, reason) = (self.node(halt.node), time(halt.at), self.halt_reason(halt));
             self.because(
                 Some(halt),
-                text!("{node} stopped itself at {at}: {reason}."; node),
+                text!("{node} stopped itself at {at}: {reason}."),
             );
             self.step_from_trace(halt);
         }
@@ -64,19 +64,19 @@ impl Narrative<'_> {
             (What::Boot { .. }, _) => text!(" while recovering from its disk"),
             (_, Some(delivery)) => text!(
                 " on a message from {}",
-                Text::node(run.event(delivery.cause).node)
+                self.node(run.event(delivery.cause).node)
             ),
             _ => Text::default(),
         };
-        let (node, at) = (Text::node(halt.node), time(halt.at));
+        let (node, at) = (self.node(halt.node), time(halt.at));
         if run.evidence.rows(halt.node).is_some() {
             let reason = self.halt_reason(halt);
-            let text = text!("{node} stopped itself at {at}{trigger}: {reason}."; node, trigger);
+            let text = text!("{node} stopped itself at {at}{trigger}: {reason}.");
             self.because(Some(halt), text);
         } else {
-            let text = text!("{node} stopped itself at {at}{trigger}, and was down at the end."; node, trigger);
+            let text = text!("{node} stopped itself at {at}{trigger}, and was down at the end.");
             self.because(Some(halt), text);
-            self.because(None, format!("As a result, {}.", self.incident.summary));
+            self.because(None, text!("As a result, {}.", self.incident.summary));
         }
         self.step_from_trace(handler);
         self.mention_faults(Instant::ZERO, halt.at, &|it| {
@@ -108,7 +108,7 @@ impl Narrative<'_> {
             Some(run.fault_start(first)),
             text!(
                 "{} had a disk fault{consequence}. Lifting such a fault does not repair the files.",
-                Text::node(node)
+                self.node(node)
             ),
         );
         self.mention_faults(Instant::ZERO, run.last.at, &|it| damages(&it.fault, node));
@@ -123,13 +123,13 @@ impl Narrative<'_> {
             let apply = scenario.replica(node)?.apply;
             let reason = match (apply.delay, apply.takes) {
                 (Span::ZERO, Span::ZERO) => return None,
-                (Span::ZERO, takes) => format!("take {takes} per entry"),
-                (delay, Span::ZERO) => format!("wait {delay} before it applies an entry"),
-                (delay, takes) => format!("wait {delay}, and then to take {takes} per entry"),
+                (Span::ZERO, takes) => text!("take {takes} per entry"),
+                (delay, Span::ZERO) => text!("wait {delay} before it applies an entry"),
+                (delay, takes) => text!("wait {delay}, and then to take {takes} per entry"),
             };
             Some(text!(
                 "{} had received the log up to entry {}, but had applied only {}. It is set to {reason}.",
-                Text::node(node), log.durable, log.applied
+                self.node(node), log.durable, log.applied
             ))
         })?;
         self.because(None, text);
@@ -152,7 +152,7 @@ impl Narrative<'_> {
             .min_by_key(|(percent, ..)| Reverse(*percent))?;
         (percent >= HEAVY_LOSS_PERCENT).then(|| self.because(None, text!(
             "The link from {} to {} is set to {verb} {percent}% of its messages. Unlike a fault, a setting is never lifted.",
-            Text::node(from), Text::node(to)
+            self.node(from), self.node(to)
         )))
     }
 
@@ -167,7 +167,7 @@ impl Narrative<'_> {
         let timeout = scenario.cluster.client_timeout;
         (round_trip(&ends) >= timeout).then(|| self.because(None, text!(
             "A round trip between {} and {} takes about {}, but clients give up after {timeout}.",
-            Text::node(ends.0), Text::node(ends.1), elapsed(Instant::ZERO, Instant::ZERO + round_trip(&ends))
+            self.node(ends.0), self.node(ends.1), elapsed(Instant::ZERO, Instant::ZERO + round_trip(&ends))
         )))
     }
 

@@ -5,6 +5,7 @@ use seedbed_checkers::checkers::story::quote_or_nothing;
 use seedbed_model::cluster::RepairAction;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_sim::{EventId, Fault, NodeId};
+use seedbed_text::text;
 
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation};
@@ -31,11 +32,11 @@ impl Narrative<'_> {
     /// again.
     pub(super) fn forgot_delete(&mut self, spread: &Propagation<'_>, removal: TraceEvent) {
         let (name, key) = (self.name(removal.node), &spread.key.key);
-        self.because(Some(removal), format!(
+        self.because(Some(removal), text!(
             "{name} had removed its tombstone of {key} at {}, {} after {}. Without it, {name} could not tell a deleted value from a new one.",
             time(removal.at), elapsed(spread.update.invoked_at, removal.at), noun(spread.update)
         ));
-        self.step(removal, format!("{name} removes the tombstone of {key}"));
+        self.step(removal, text!("{name} removes the tombstone of {key}"));
     }
 
     /// Explains why a replica still had the deleted value at `moment`.
@@ -47,7 +48,7 @@ impl Narrative<'_> {
     ) {
         self.because(
             None,
-            format!(
+            text!(
                 "{} had missed {}, and still held {}.",
                 self.name(node),
                 noun(spread.update),
@@ -77,8 +78,8 @@ impl Narrative<'_> {
             .find_map(|it| self.tombstone_removal(spread, it.node, it.event))?;
         let value = quote_or_nothing(spread.key.value(stale.node, stale.event));
         let name = self.name(stale.node);
-        self.because(Some(stale), format!("{name} answered the read with {value}, and no other answer showed that it had been deleted."));
-        self.step(stale, format!("{name} answers the read with {value}"));
+        self.because(Some(stale), text!("{name} answered the read with {value}, and no other answer showed that it had been deleted."));
+        self.step(stale, text!("{name} answers the read with {value}"));
         self.forgot_delete(spread, removal);
         // If the replica got the value back from another replica, that is a separate incident.
         if !spread.has_applied(stale.node, stale.event) {
@@ -109,10 +110,10 @@ impl Narrative<'_> {
             .find(|(note, action)| *action != delivered && note.event < end)?;
         let holder = self.name(first.node);
         if first_action == dropped {
-            self.because(Some(first), format!(
+            self.because(Some(first), text!(
                 "{holder} kept no hint for {name}, because the hint window had passed or it had too many hints."
             ));
-            self.step(first, format!("{holder} keeps no hint for {name}"));
+            self.step(first, text!("{holder} keeps no hint for {name}"));
             return Some(());
         }
         notes.retain(|(note, _)| note.node == first.node);
@@ -126,27 +127,27 @@ impl Narrative<'_> {
             delivery.map_or(end, |it| it.event.min(end)),
         );
         let fate = match (removal, delivery, deadline) {
-            (Some(removal), ..) => format!(
+            (Some(removal), ..) => text!(
                 "removed the tombstone at {}, before it could hand it over",
                 time(removal.at)
             ),
-            (None, Some(delivery), Some(deadline)) if delivery.event > end => format!(
+            (None, Some(delivery), Some(deadline)) if delivery.event > end => text!(
                 "the handoff was not complete until {} after {name} had {}",
                 elapsed(deadline.event.at, delivery.at),
                 deadline.action
             ),
             (None, Some(_), _) => return None,
             (None, None, _) if notes.iter().any(|(_, action)| *action == dropped) => {
-                "dropped it before it could hand it over".to_owned()
+                "dropped it before it could hand it over".into()
             }
-            (None, None, Some(_)) => "had not handed it over yet".to_owned(),
-            (None, None, None) => "did not hand it over before the run ended".to_owned(),
+            (None, None, Some(_)) => "had not handed it over yet".into(),
+            (None, None, None) => "did not hand it over before the run ended".into(),
         };
         self.because(
             Some(first),
-            format!("{holder} kept {what} as a hint for {name}, but {fate}."),
+            text!("{holder} kept {what} as a hint for {name}, but {fate}."),
         );
-        self.step(first, format!("{holder} keeps a hint for {name}"));
+        self.step(first, text!("{holder} keeps a hint for {name}"));
         if delivery.is_none() {
             self.mention_faults(first.at, run.event(end).at, &|it| {
                 it.fault == Fault::Replace { node: first.node }

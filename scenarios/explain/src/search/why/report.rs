@@ -8,6 +8,7 @@ use seedbed_session::evidence::Recording;
 use seedbed_session::{Keep, NO_SELF_STOP, Session};
 use seedbed_sim::{Seed, Span};
 use seedbed_text::words::capital;
+use seedbed_text::{Text, text};
 use seedbed_view::view::IncidentView;
 
 use super::confirmation::{confirmed_cause, unconfirmed};
@@ -41,7 +42,7 @@ pub fn causes(
     scenario: &Scenario,
     open: &dyn Fn() -> Session,
     lab_command: &str,
-) -> Vec<String> {
+) -> Vec<Text> {
     let file = File {
         report,
         scenario,
@@ -159,7 +160,7 @@ fn diagnose(
     file: &File<'_>,
     open: &dyn Fn() -> Session,
     lab_command: &str,
-) -> (Vec<String>, Vec<Diagnosis>) {
+) -> (Vec<Text>, Vec<Diagnosis>) {
     if !has_anomaly(report) {
         return Default::default();
     }
@@ -179,7 +180,7 @@ fn diagnose(
         )
     });
     found.flatten().unwrap_or_else(|| {
-        let text = format!(
+        let text = text!(
             "This run is too large to search for the cause here. To see it, press n and then w in the lab: {lab_command}"
         );
         (vec![text], Vec::new())
@@ -192,7 +193,7 @@ fn paragraphs(
     report: &Report,
     file: &File<'_>,
     run: &Recording<'_>,
-) -> Option<(Vec<String>, Vec<Diagnosis>)> {
+) -> Option<(Vec<Text>, Vec<Diagnosis>)> {
     let open = |scenario, seed, keep| seedbed_session::open(&report.scenario, scenario, seed, keep);
     let mut reruns = Reruns::new(&open, Seed(report.seed), run.session, &|_, _| true);
     let harness = run.scenario.family().harness();
@@ -211,7 +212,7 @@ fn paragraphs(
         }
     }
     let (mut paragraphs, mut diagnoses) = (Vec::new(), Vec::new());
-    let mut stated: Vec<String> = Vec::new();
+    let mut stated: Vec<Text> = Vec::new();
     let mut cures = None;
     for incident in firsts.into_iter().take(PARAGRAPHS_MAX) {
         let narrative = investigate(run, incident);
@@ -252,10 +253,10 @@ fn paragraphs(
         }
         statements.extend(last);
         let title = capital(&incident.title);
-        paragraphs.push(format!(
+        paragraphs.push(text!(
             "{title} at {}. {}",
             time(incident.at),
-            statements.join(" ")
+            Text::join(&statements, " ")
         ));
         stated.extend(statements.into_iter().chain(narrative.sentences()));
     }

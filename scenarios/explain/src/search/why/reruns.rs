@@ -10,6 +10,7 @@ use seedbed_model::file::model::Scenario;
 use seedbed_report::{CheckResult, Report};
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{Seed, Span};
+use seedbed_text::Text;
 use seedbed_view::view::IncidentView;
 
 use super::Progress;
@@ -132,7 +133,7 @@ impl<'a> Reruns<'a> {
         &mut self,
         narrative: &Narrative<'_>,
         scenario: &Scenario,
-    ) -> Option<String> {
+    ) -> Option<Text> {
         let rerun = self.result(scenario)?;
         // While a guarantee is still violated, the incidents could only show that it persists.
         let incidents = || {

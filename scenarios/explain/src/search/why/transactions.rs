@@ -8,7 +8,7 @@ use seedbed_checkers::history::{History, Operation, OperationId};
 use seedbed_model::families::checks::Mechanism;
 use seedbed_model::trace::What;
 use seedbed_sim::{ClockConfig, Instant};
-use seedbed_text::words::list;
+use seedbed_text::{Text, text};
 use seedbed_view::view::IncidentView;
 
 use super::narrative::{Narrative, time};
@@ -37,10 +37,10 @@ impl Narrative<'_> {
         let uses_replicas = self.chosen_replicas(&transactions);
         if let Some(first) = anomaly.cycle.first() {
             let edges = anomaly.cycle.iter();
-            let path: Vec<String> = edges
-                .map(|edge| format!("─{}→ T{}", edge.label(), edge.to.0))
+            let path: Vec<Text> = edges
+                .map(|edge| text!("─{}→ T{}", edge.label(), edge.to.0))
                 .collect();
-            let cycle = format!("T{} {}", first.from.0, path.join(" "));
+            let cycle = text!("T{} {}", first.from.0, Text::join(&path, " "));
             self.because_of_cycle(&cycle);
         }
         let mut reasons = anomaly.explain(&name);
@@ -76,7 +76,7 @@ impl Narrative<'_> {
         let transaction = self.subject()?;
         match self.run.loss_of_commit(transaction) {
             Some(stop) => {
-                let text = format!(
+                let text = text!(
                     "{} ended at {}. {} went down at {}, and came back without its part of it.",
                     transaction_name(&self.run.history, transaction.id),
                     time(self.run.reply(transaction).at),
@@ -103,8 +103,7 @@ impl Narrative<'_> {
                 && self.trace_text(*it).contains(&name)
         });
         for &note in &notes[notes.len().saturating_sub(NOTES_MAX)..] {
-            let text = self.trace_text(note).replacen(": ", " reported: ", 1);
-            self.because(Some(note), text + ".");
+            self.quote_note(note);
         }
     }
 
@@ -123,7 +122,7 @@ impl Narrative<'_> {
             Some((transactions[..index].iter().find(is_open)?, later))
         });
         if let Some((earlier, later)) = pair {
-            let text = format!(
+            let text = text!(
                 "{} began at {}, while {} was still running.",
                 transaction_name(&run.history, later.id),
                 time(later.invoked_at),
@@ -144,14 +143,14 @@ impl Narrative<'_> {
             let step = steps.find(|it| it.client == client && it.function == transaction.function);
             if let Some(replica) = step.and_then(|it| it.replica) {
                 let name = transaction_name(&run.history, transaction.id);
-                sent.push(format!("{name} to {}", self.name(replica)));
+                sent.push(text!("{name} to {}", self.name(replica)));
             }
         }
         if !sent.is_empty() {
-            let text = format!(
+            let text = text!(
                 "The scenario sends {}. A read replica fetches the changes of each partition \
                  separately and after a delay, so it can lack a commit and still show a later one.",
-                list(&sent)
+                Text::list(&sent)
             );
             self.because(None, text);
         }
@@ -164,7 +163,7 @@ impl Narrative<'_> {
         let mut nodes: Vec<_> = scenario.node_ids().collect();
         nodes.retain(|&it| scenario.clock(it) != ClockConfig::default());
         if !nodes.is_empty() {
-            let text = format!(
+            let text = text!(
                 "The promise assumes that clocks stay within their bounds, and the scenario sets a clock error at {}.",
                 self.names(&nodes)
             );
@@ -181,12 +180,12 @@ impl Narrative<'_> {
         };
         let level = promised.name();
         if forbids(promised) {
-            let text = format!("The settings promise {level}, which forbids this.");
+            let text = text!("The settings promise {level}, which forbids this.");
             self.because(None, text);
             self.broken_assumptions();
             return;
         }
-        self.permit(format!(
+        self.permit(text!(
             "The settings promise only {level}, which permits this."
         ));
     }
@@ -198,10 +197,10 @@ impl Narrative<'_> {
             it if it.is_fail() => "fails",
             _ => "ends with an unknown outcome",
         };
-        self.step(self.run.reply(transaction), format!("{name} {end}"));
+        self.step(self.run.reply(transaction), text!("{name} {end}"));
         self.step(
             self.run.event(transaction.invoked_by),
-            format!("{name} begins"),
+            text!("{name} begins"),
         );
     }
 }

@@ -6,11 +6,11 @@ use seedbed_model::file::model::is_clock_fault;
 use seedbed_model::trace::{TraceEvent, What};
 use seedbed_session::evidence::{Succession, ValueChange, shows};
 use seedbed_sim::{Fault, Instant, NodeId, Span};
+use seedbed_text::{Text, text};
 use seedbed_view::view::Window;
 
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation, delivery_behind, stops};
-use super::text::{Text, text};
 
 impl<'a> Narrative<'a> {
     pub(super) fn lost_write(&mut self) -> Option<()> {
@@ -65,7 +65,7 @@ impl<'a> Narrative<'a> {
         let node = crash.node;
         let text = text!(
             "{} had committed {}, but went down at {} and restarted without it.",
-            Text::node(node),
+            self.node(node),
             the_update(update),
             time(crash.at)
         );
@@ -97,16 +97,16 @@ impl<'a> Narrative<'a> {
         let (run, update) = (self.run, spread.update);
         let old_node = run.node(&failover.old.leader)?;
         let (old, new, what) = (
-            Text::node(old_node),
+            self.node(old_node),
             &failover.new.leader,
             the_update(update),
         );
         let promotion = run.promotion(failover.new);
-        let successor = Text::node(promotion.node);
+        let successor = self.node(promotion.node);
         if let Some(answer) = run.answer(update).filter(|it| it.at > promotion.at) {
             self.because(Some(answer), text!(
                 "{old} acknowledged {what} {} after {successor} had replaced it as leader. The cluster kept {new}'s log, which does not contain it.",
-                elapsed(promotion.at, answer.at); old, successor
+                elapsed(promotion.at, answer.at)
             ));
             self.unnoticed_promotion(failover, answer);
         } else {
@@ -117,11 +117,11 @@ impl<'a> Narrative<'a> {
             };
             self.because(
                 Some(promotion),
-                text!("{new} became leader without {what}, which {old} had already {exposed}."; old),
+                text!("{new} became leader without {what}, which {old} had already {exposed}."),
             );
             self.step(
                 promotion,
-                format!("{new} becomes leader without {}", noun(update)),
+                text!("{new} becomes leader without {}", noun(update)),
             );
 
             if spread
@@ -154,7 +154,7 @@ impl<'a> Narrative<'a> {
         removal: &ValueChange,
     ) -> Option<()> {
         let (run, update, handler) = (self.run, spread.update, removal.handler);
-        let (name, what) = (Text::node(handler.node), the_update(update));
+        let (name, what) = (self.node(handler.node), the_update(update));
         self.step_change(&spread.key.key, removal);
         if matches!(handler.what, What::Boot { .. }) {
             return self.lost_in_restart(spread, handler);
@@ -162,7 +162,7 @@ impl<'a> Narrative<'a> {
         let after = quote_or_nothing(removal.after.as_ref());
         let sender = delivery_behind(run, handler).map(|it| run.event(it.cause));
         let source = sender.map_or(Text::default(), |it| {
-            text!(" on a message from {}", Text::node(it.node))
+            text!(" on a message from {}", self.node(it.node))
         });
         // In a set, only updates to the same element conflict.
         let is_of_set = matches!(update.function, Function::Insert(_) | Function::Remove(_));
@@ -176,15 +176,15 @@ impl<'a> Narrative<'a> {
         });
         let is_older = winner.is_some_and(|it| run.history.surely_before(it.id, update.id));
         let replacement = match winner {
-            Some(winner) if is_of_set => format!("let {} win", self.by_client(winner)),
-            Some(_) if is_older => format!("went back to the older value {after}"),
-            Some(winner) => format!("let {}'s concurrent value {after} win", self.client(winner)),
-            None if removal.after.is_none() => format!("removed {}", spread.key.key),
-            None => format!("changed {} to {after}", spread.key.key),
+            Some(winner) if is_of_set => text!("let {} win", self.by_client(winner)),
+            Some(_) if is_older => text!("went back to the older value {after}"),
+            Some(winner) => text!("let {}'s concurrent value {after} win", self.client(winner)),
+            None if removal.after.is_none() => text!("removed {}", spread.key.key),
+            None => text!("changed {} to {after}", spread.key.key),
         };
         self.because(
             Some(handler),
-            text!("{name} had applied {what}, but {replacement}{source}."; name, source),
+            text!("{name} had applied {what}, but {replacement}{source}."),
         );
         self.quote_notes(handler);
         let tombstone = self.tombstone_removal(spread, handler.node, handler.event);
@@ -218,7 +218,7 @@ impl<'a> Narrative<'a> {
         {
             self.because(Some(second), text!(
                 "To the replicas, the two updates were concurrent: when {} accepted {}, no message could have told it of {} at {}.",
-                Text::node(second.node), noun(update), the_update(winner), Text::node(first.node)
+                self.node(second.node), noun(update), the_update(winner), self.node(first.node)
             ));
         }
         self.compare_clocks(winner, update);
@@ -231,7 +231,7 @@ impl<'a> Narrative<'a> {
             self.dropped(update, *drop);
         }
         if !spread.has(sender.node, sender.event) {
-            let sent = text!("{} sends its value to {name}", Text::node(sender.node); name);
+            let sent = text!("{} sends its value to {name}", self.node(sender.node));
             self.step(sender, sent);
         }
         self.mention_obstacles(sender.node, handler.node, winner.invoked_at, sender.at);
@@ -253,7 +253,7 @@ impl<'a> Narrative<'a> {
             Some(crash),
             text!(
                 "{} had applied {}, but went down at {} and {outcome}.",
-                Text::node(node),
+                self.node(node),
                 the_update(spread.update),
                 time(crash.at)
             ),
@@ -276,14 +276,14 @@ impl<'a> Narrative<'a> {
             if (log.applied + 1..=log.written).contains(&position) {
                 self.because(
                     Some(boot),
-                    format!("Its log still held {what}, but it had yet to apply it again."),
+                    text!("Its log still held {what}, but it had yet to apply it again."),
                 );
                 return Some(());
             }
             if log.written < position && is_synced {
                 self.because(
                     None,
-                    format!("Its log lost {what}, although its disk had reported it as synced."),
+                    text!("Its log lost {what}, although its disk had reported it as synced."),
                 );
             }
         }
@@ -293,7 +293,7 @@ impl<'a> Narrative<'a> {
             &|it| matches!(&it.fault, Fault::Disk(disk) if disk.node == node),
         );
         if spread.key.replicas.len() > 1 && spread.holders(boot.event).is_empty() {
-            self.because(None, "No other replica had it then.".to_owned());
+            self.because(None, "No other replica had it then.");
         }
         Some(())
     }
@@ -315,7 +315,7 @@ impl<'a> Narrative<'a> {
                 Some(answer),
                 text!(
                     "{names} acknowledged {what} in place of the replicas of {key}, which are {}.",
-                    self.nodes(&owners); names
+                    self.nodes(&owners)
                 ),
             );
             let wiped =
@@ -323,7 +323,7 @@ impl<'a> Narrative<'a> {
             if spread.was_never_stored() {
                 self.because(
                     None,
-                    "They kept it only as a hint, and never handed it over.".to_owned(),
+                    "They kept it only as a hint, and never handed it over.",
                 );
             }
             self.mention_faults(answer.at, self.incident.at, &|it| wiped(&it.fault));
@@ -346,21 +346,21 @@ impl<'a> Narrative<'a> {
             .copied()
             .or(self.delete_before(update, kept))?;
         let kept = match winner.written() {
-            Some(value) => format!("value {}", quote_or_nothing(Some(value))),
-            None => "delete".to_owned(),
+            Some(value) => text!("value {}", quote_or_nothing(Some(value))),
+            None => "delete".into(),
         };
         self.because(
             Some(answer),
             text!(
                 "{names} acknowledged {what}, but kept {}'s {kept}.",
-                self.client(winner); names
+                self.client(winner)
             ),
         );
         self.step(
             answer,
             text!(
                 "{} acknowledges {} and keeps the {kept}",
-                Text::node(answer.node),
+                self.node(answer.node),
                 noun(update)
             ),
         );
@@ -382,7 +382,7 @@ impl<'a> Narrative<'a> {
         if !spread.key.is_complete || spread.applied(node).is_some() {
             return None;
         }
-        let (name, what) = (Text::node(node), the_update(spread.update));
+        let (name, what) = (self.node(node), the_update(spread.update));
         let kept = quote_or_nothing(spread.key.latest(node));
         let attempt = spread
             .first_attempts()
@@ -390,26 +390,23 @@ impl<'a> Narrative<'a> {
             .find(|it| it.node == node);
         if let Some(skip) = spread.key.appends.iter().find(|it| it.node == node) {
             let plain = self.run.scenario.name(node);
-            self.because(Some(*skip), format!("{plain}'s log position moved past {what}, but its data never got it: it kept {kept}."));
+            self.because(Some(*skip), text!("{plain}'s log position moved past {what}, but its data never got it: it kept {kept}."));
             self.step(
                 *skip,
-                format!("{plain}'s log position passes {}", noun(spread.update)),
+                text!("{plain}'s log position passes {}", noun(spread.update)),
             );
             self.quote_notes(*skip);
         } else if let Some(delivery) = attempt.filter(|it| it.took().is_some()) {
             self.because(
                 Some(delivery),
-                text!("{name} received {what}, but did not store it. It ends with {kept}."; name),
+                text!("{name} received {what}, but did not store it. It ends with {kept}."),
             );
-            self.step(
-                delivery,
-                text!("{} reaches {name}", noun(spread.update); name),
-            );
+            self.step(delivery, text!("{} reaches {name}", noun(spread.update)));
             self.quote_notes(delivery);
         } else {
             self.because(
                 None,
-                text!("{name} never applied {what}, and ends with {kept}."; name),
+                text!("{name} never applied {what}, and ends with {kept}."),
             );
             if let Some(drop) = attempt {
                 self.dropped(spread.update, drop);
@@ -447,7 +444,7 @@ impl<'a> Narrative<'a> {
         // Of two updates at the same instant, a rule other than their timestamps may have chosen one.
         if first.at < second.at && second.at == first.at + skew {
             let (one, other) = (self.by_client(earlier), self.by_client(later));
-            let text = format!(
+            let text = text!(
                 "{one} and {other} got the same timestamp, and {} won the tie.",
                 noun(earlier)
             );
@@ -458,16 +455,16 @@ impl<'a> Narrative<'a> {
                 elapsed(Instant::ZERO, Instant::ZERO + skew),
             );
             let clocks = if first.node == second.node {
-                format!("{name}'s clock had gone back by {skew}")
+                text!("{name}'s clock had gone back by {skew}")
             } else {
-                format!(
+                text!(
                     "{name}'s clock was {skew} behind {}'s",
                     self.name(first.node)
                 )
             };
             self.because(
                 Some(second),
-                format!(
+                text!(
                     "{clocks}, so {} seemed the earlier one, although it came {} later.",
                     the_update(later),
                     elapsed(first.at, second.at)

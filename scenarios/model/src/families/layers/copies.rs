@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use seedbed_layers::{Members, Part, PartKind};
 use seedbed_sim::{NodeId, Span};
+use seedbed_view::view::NodeRole;
 
 use super::{Outline, clusters};
 use crate::file::Scenario;
@@ -39,7 +40,10 @@ pub(in crate::families) fn outline(scenario: &Scenario, copies: u32) -> Vec<Outl
         name: format!("{}'s group", scenario.name(nodes[0])),
         kind: format!(
             "{}, {copies} replicas",
-            scenario.family().role_name(nodes[0]).unwrap_or("Raft")
+            scenario
+                .family()
+                .role(nodes[0])
+                .map_or("Raft", NodeRole::name)
         ),
         logs: nodes.clone(),
         nodes,

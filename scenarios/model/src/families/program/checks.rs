@@ -4,6 +4,7 @@ use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::workloads::{PROGRAM_ERROR, is_final};
 use seedbed_checkers::checkers::{self, Judgement, Terms, Verdict, Witness};
 use seedbed_checkers::history::{History, Value};
+use seedbed_text::Text;
 
 use super::finals::{self, LIVENESS};
 use super::settings::{Settings, Workload};
@@ -26,14 +27,14 @@ impl Checks for Settings {
         {
             first.story.push(
                 "No transaction writes 0. A key that has not been written must read as null."
-                    .to_owned(),
+                    .into(),
             );
         }
         // The final requests alone would pass a run whose own never began.
         let has_requests = !run.scenario.loads.is_empty() || !run.scenario.steps.is_empty();
         if has_requests && run.abort.is_none() && run.question.history.operations().all(is_final) {
             let reason = "no request began before the end of `duration`";
-            verdicts[2].judgement = Judgement::Undecided(reason.to_owned());
+            verdicts[2].judgement = Judgement::Undecided(reason.into());
         }
         verdicts
     }
@@ -49,12 +50,12 @@ fn judgement(settings: &Settings, check: &str, run: &FinishedRun<'_>) -> Judgeme
                 operations: Vec::new(),
                 events: Vec::new(),
                 at: run.question.at,
-                summary: summary.to_owned(),
-                story: details.lines().map(str::to_owned).collect(),
+                summary: summary.into(),
+                story: details.lines().map(Text::from).collect(),
             });
             Judgement::Violated { first, count: 1 }
         }
-        (Some(_), _) => Judgement::NotJudged("the run was aborted".to_owned()),
+        (Some(_), _) => Judgement::NotJudged("the run was aborted".into()),
         (None, true) => Judgement::Holds,
         (None, false) if check == LIVENESS => {
             finals::liveness(settings, run.question.history, run.scenario.replicas.len())

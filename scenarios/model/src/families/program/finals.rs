@@ -18,6 +18,7 @@ use seedbed_checkers::checkers::workloads::{self, FINAL, FRESH, is_final};
 use seedbed_checkers::history::{History, Operation, Value};
 use seedbed_ordered::SortedSet;
 use seedbed_sim::{Instant, Span};
+use seedbed_text::text;
 
 use super::request;
 use super::settings::{Settings, Workload};
@@ -298,17 +299,17 @@ pub(super) fn liveness(settings: &Settings, history: &History, replica_count: us
                 "No fault was active and the cluster had rested, but all {} attempts failed. If it needs more time to recover, raise `rest`.",
                 attempts.len()
             );
-            let first = workloads::witness(history, &[first, last], summary, &conclusion);
+            let first = workloads::witness(history, &[first, last], summary.into(), &conclusion);
             Judgement::Violated {
                 first: Box::new(first),
                 count: 1,
             }
         }
-        (Stage::GaveUp, _) => Judgement::Undecided(format!(
+        (Stage::GaveUp, _) => Judgement::Undecided(text!(
             "only {} of the {replica_count} nodes served their final read within {PATIENCE}",
             requests.served_by.len()
         )),
-        (_, None) => Judgement::NotJudged("there were no final requests".to_owned()),
-        _ => Judgement::Undecided("the run ended before its final requests did".to_owned()),
+        (_, None) => Judgement::NotJudged("there were no final requests".into()),
+        _ => Judgement::Undecided("the run ended before its final requests did".into()),
     }
 }

@@ -209,7 +209,7 @@ fn add_audit(audit: &Audit, question: &Question<'_>, verdicts: &mut Vec<Verdict>
         let verdict = Verdict {
             check,
             terms: Terms::default(),
-            judgement: Judgement::NotJudged(reason.to_owned()),
+            judgement: Judgement::NotJudged(reason.into()),
         };
         // Recovery stays the last verdict.
         verdicts.insert(verdicts.len() - 1, verdict);

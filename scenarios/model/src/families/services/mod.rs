@@ -49,7 +49,7 @@ use seedbed_layers::Part;
 use seedbed_services::{Message, Note, Statement, Target};
 use seedbed_sim::{NodeId, Span};
 use seedbed_storage::EngineKind;
-use seedbed_view::view::MainPicture;
+use seedbed_view::view::{MainPicture, NodeRole};
 
 use super::checks::Checks;
 use super::layers::Outline;
@@ -189,8 +189,8 @@ impl Family for Settings {
         }
     }
 
-    fn role_name(&self, replica: NodeId) -> Option<&'static str> {
-        nodes::role_name(self, replica)
+    fn role(&self, replica: NodeId) -> Option<NodeRole> {
+        nodes::role(self, replica)
     }
 
     fn wiring(&self, _: &Scenario, _: Span) -> Wiring {

@@ -6,7 +6,7 @@ use seedbed_services::{
     Version,
 };
 use seedbed_sim::NodeId;
-use seedbed_view::view::ClusterShape;
+use seedbed_view::view::{ClusterShape, NodeRole};
 
 use super::{causes, checks};
 use crate::cluster::Hosted;
@@ -168,13 +168,13 @@ pub fn client_version(settings: &Settings, client: &str) -> Version {
     version.copied().unwrap_or(1)
 }
 
-pub(super) fn role_name(settings: &Settings, node: NodeId) -> Option<&'static str> {
+pub(super) fn role(settings: &Settings, node: NodeId) -> Option<NodeRole> {
     Some(match settings.nodes().get(node.index())?.1 {
         place if settings.is_replicated(place.part()) => return None,
-        Place::Balancer(_) => "balancer",
-        Place::Instance(..) => "instance",
-        Place::Store(..) => "store",
-        _ => "broker",
+        Place::Balancer(_) => NodeRole::Balancer,
+        Place::Instance(..) => NodeRole::Instance,
+        Place::Store(..) => NodeRole::Store,
+        _ => NodeRole::Broker,
     })
 }
 

@@ -13,6 +13,7 @@ use seedbed_checkers::checkers::{
 use seedbed_checkers::history::{History, Value};
 use seedbed_checkers::measures::Loss;
 use seedbed_ordered::SortSlice;
+use seedbed_text::Text;
 
 use super::Settings;
 use crate::families::Family;
@@ -55,7 +56,7 @@ impl Checks for Settings {
 }
 
 /// Compares the transactions with the final contents and the partitions' records of commits.
-fn audit(run: &FinishedRun<'_>) -> Result<(Ruling, Loss), String> {
+fn audit(run: &FinishedRun<'_>) -> Result<(Ruling, Loss), Text> {
     let tagged = run.question.finals.map(|it| with_tags(it, run.write_tags));
     let question = Question {
         finals: tagged.as_ref(),

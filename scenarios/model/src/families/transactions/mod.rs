@@ -28,7 +28,7 @@ use seedbed_layers::Part;
 use seedbed_search::Hazard;
 use seedbed_sim::{NodeId, Span};
 use seedbed_transactions::{Commit, Message, Note, Program, SETTINGS, Timestamps};
-use seedbed_view::view::{ClusterShape, IncidentKind, MainPicture};
+use seedbed_view::view::{ClusterShape, IncidentKind, MainPicture, NodeRole};
 
 use super::checks::{Checks, Sentence};
 use super::layers::{Outline, copies};
@@ -107,7 +107,7 @@ impl Family for Settings {
         let text = "Each partition commits on its own, so one can commit while another fails.";
         let applies =
             facts.kind == IncidentKind::BrokenAtomicity && self.commit == Commit::Independent;
-        Vec::from_iter(applies.then(|| Sentence::reason(None, text.to_owned())))
+        Vec::from_iter(applies.then(|| Sentence::reason(None, text.into())))
     }
 
     fn tolerates(&self, hazard: Hazard) -> bool {
@@ -128,13 +128,13 @@ impl Family for Settings {
         caveats
     }
 
-    fn role_name(&self, replica: NodeId) -> Option<&'static str> {
+    fn role(&self, replica: NodeId) -> Option<NodeRole> {
         let replica = NodeId(replica.0 % self.replica_count.max(1));
         Some(match replica {
-            _ if self.replica_count == 1 => "replica",
-            _ if self.is_partition(replica) => "partition",
-            _ if self.is_read_replica(replica) => "read replica",
-            _ => "coordinator",
+            _ if self.replica_count == 1 => NodeRole::Replica,
+            _ if self.is_partition(replica) => NodeRole::Partition,
+            _ if self.is_read_replica(replica) => NodeRole::ReadReplica,
+            _ => NodeRole::Coordinator,
         })
     }
 

@@ -16,7 +16,7 @@ use seedbed_text::words::counted;
 
 pub(super) use bars::segment_role;
 
-use seedbed_view::view::{FactView, InsideView, Ratio, ShapeView, bytes};
+use seedbed_view::view::{FactKind, FactView, InsideView, Ratio, ShapeView, bytes};
 
 /// A function that formats an engine's key for display. The user's key may be only a part of the
 /// engine's key. Returns `None` for keys that did not come from a user.
@@ -93,25 +93,25 @@ struct Facts(Vec<FactView>);
 
 impl Facts {
     fn tell(&mut self, label: &'static str, rank: u8, text: String) {
+        self.tell_of(FactKind::Other, label, rank, text);
+    }
+
+    fn tell_of(&mut self, kind: FactKind, label: &'static str, rank: u8, text: String) {
         self.0.push(FactView {
             label: label.to_owned(),
             text,
-            is_under_way: false,
+            kind,
             rank,
         });
     }
 
     /// Adds a fact that lists the background work in progress, or states that there is none.
     fn tell_work(&mut self, work: &[String]) {
-        self.0.push(FactView {
-            label: "doing".to_owned(),
-            text: match work {
-                [] => "no background work is under way".to_owned(),
-                work => work.join("; "),
-            },
-            is_under_way: !work.is_empty(),
-            rank: 1,
-        });
+        let (kind, text) = match work {
+            [] => (FactKind::Idle, "no background work is under way".to_owned()),
+            work => (FactKind::Busy, work.join("; ")),
+        };
+        self.tell_of(kind, "doing", 1, text);
     }
 }
 
@@ -235,7 +235,7 @@ fn lsm_facts(facts: &mut Facts, shape: &LsmShape) {
         ));
     }
     facts.tell_work(&work);
-    facts.tell("done", 2, lsm_done(shape));
+    facts.tell_of(FactKind::Work, "done", 2, lsm_done(shape));
     if let Some(hits) = share(shape.cache_hits, shape.cache_hits + shape.block_reads) {
         facts.tell(
             "cache",
@@ -255,9 +255,9 @@ fn lsm_facts(facts: &mut Facts, shape: &LsmShape) {
         let denied = shape.filter_denied;
         let asked = shape.filter_asked;
         let text = format!("Bloom filters avoided {denied} of {asked} table lookups{misled}");
-        facts.tell("filters", 3, text);
+        facts.tell_of(FactKind::Filters, "filters", 3, text);
     }
-    facts.tell("policy", 4, policy(shape));
+    facts.tell_of(FactKind::Work, "policy", 4, policy(shape));
 }
 
 fn lsm_done(shape: &LsmShape) -> String {
@@ -309,14 +309,15 @@ fn tree_facts(facts: &mut Facts, stats: &EngineStats, shape: &TreeShape) {
         (stats.live_bytes.zip(stats.keys)).and_then(|(all, keys)| all.checked_div(keys))
     {
         let (row, page) = (bytes(row), bytes(PAGE_BYTES as u64));
-        facts.tell(
+        facts.tell_of(
+            FactKind::Work,
             "writes",
             6,
             format!("a change to a row of {row} rewrites its page of {page}"),
         );
     }
     let splits = "a full leaf splits in half, but stays full if the new key is the highest";
-    facts.tell("splits", 6, splits.to_owned());
+    facts.tell_of(FactKind::Work, "splits", 6, splits.to_owned());
     let pool = &shape.pool;
     let found = share(pool.hits, pool.hits + pool.misses)
         .map_or(String::new(), |hits| format!("; hit in {hits} lookups"));
@@ -334,7 +335,8 @@ fn tree_facts(facts: &mut Facts, stats: &EngineStats, shape: &TreeShape) {
         } else {
             "no full-page images: a torn page can't be repaired"
         };
-        facts.tell(
+        facts.tell_of(
+            FactKind::RedoLog,
             "redo log",
             3,
             format!(

@@ -189,7 +189,11 @@ fn a_memtable_that_is_flushed_and_tables_that_are_merged_are_shown_at_work() {
     for turn in 0..400 {
         kept.put(turn * 7 % 50, 60);
         kept.work(200);
-        let doing = kept.inside().facts.into_iter().find(|it| it.is_under_way);
+        let doing = kept
+            .inside()
+            .facts
+            .into_iter()
+            .find(|it| it.kind == FactKind::Busy);
         let text = doing.map(|it| it.text).unwrap_or_default();
         let rows = busy(&kept);
         assert_eq!(
@@ -223,12 +227,21 @@ fn segments_show_what_is_dead_until_a_merge_is_done() {
     };
     let before = dead(&kept);
     kept.work(1);
-    let doing = kept.inside().facts.into_iter().find(|it| it.is_under_way);
+    let doing = kept
+        .inside()
+        .facts
+        .into_iter()
+        .find(|it| it.kind == FactKind::Busy);
     assert!(doing.unwrap().text.starts_with("merging"));
     while !kept.engine.maintain(&mut kept.disk, 1000).unwrap().is_idle {}
     let after = dead(&kept);
     assert!(before > 5000 && after < before / 2, "{before} then {after}");
-    assert!(kept.inside().facts.iter().all(|it| !it.is_under_way));
+    assert!(
+        kept.inside()
+            .facts
+            .iter()
+            .all(|it| it.kind != FactKind::Busy)
+    );
 }
 
 #[test]

@@ -267,6 +267,9 @@ fn short(text: &str) -> String {
 pub(super) fn tick(timeline: &Timeline<'_>, place: Place) -> String {
     match timeline.clock {
         Clock::Times => super::time_of(timeline.history, place).to_string(),
-        Clock::Lines(_) => timeline.clock.name(seedbed_sim::Instant::ZERO, place),
+        Clock::Lines(_) => timeline
+            .clock
+            .name(seedbed_sim::Instant::ZERO, place)
+            .into(),
     }
 }

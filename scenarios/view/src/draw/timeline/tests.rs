@@ -2,6 +2,7 @@
 
 use seedbed_checkers::history::sketch::{Sketch, write};
 use seedbed_checkers::history::{Function, OperationId};
+use seedbed_text::text;
 
 use super::*;
 use roxmltree::{Document, Node};
@@ -23,11 +24,11 @@ fn witness(history: &History, operations: &[OperationId]) -> Witness {
         operations: operations.to_vec(),
         events: Vec::new(),
         at: at.expect("it ended").at,
-        summary: "user u1 read x and got \"1\"".to_owned(),
+        summary: "user u1 read x and got \"1\"".into(),
         story: operations
             .iter()
-            .map(|id| format!("operation {} did its thing", id.0))
-            .chain(["that must not be.".to_owned()])
+            .map(|id| text!("operation {} did its thing", id.0))
+            .chain(["that must not be.".into()])
             .collect(),
     }
 }
@@ -290,7 +291,11 @@ fn strange_names_and_long_values_do_no_harm() {
     let read = s.begin_at(&long, 1, Function::Read);
     s.got(read, Some(&long));
     let mut witness = witness(&s.history, &[one, read]);
-    witness.story = vec![long.clone(), long.clone(), long.clone()];
+    witness.story = vec![
+        long.clone().into(),
+        long.clone().into(),
+        long.clone().into(),
+    ];
     let title = timeline(&s.history, Some(&witness));
     let svg = svg(
         &Timeline {

@@ -13,7 +13,7 @@ mod links;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use seedbed_sim::{NodeId, Span};
-use seedbed_view::view::{ClusterView, Flow, MemberView, NodeState, NodeView, View};
+use seedbed_view::view::{ClusterView, Flow, MemberView, NodeRole, NodeState, NodeView, View};
 
 use self::layout::{Card, Detail, Layout, Region};
 use super::Hit;
@@ -234,8 +234,8 @@ fn draw_card(
     let member = &cluster.members[node.id.index()];
     let mut status = status(node, member, value);
     let mut warnings = warnings(node, is_plain && detail == Detail::Framed);
-    if is_plain && node.is_replica && node.role != "instance" {
-        let is_obvious = node.state == NodeState::Up && node.name.contains(&node.role);
+    if is_plain && node.is_replica && node.role != NodeRole::Instance {
+        let is_obvious = node.state == NodeState::Up && node.name.contains(node.role.name());
         let value = value.map(|it| (it.to_owned(), Tint::Strong));
         let epoch = member.epoch.map(|it| (format!("epoch {it}"), Tint::Plain));
         status.truncate(usize::from(
@@ -251,7 +251,7 @@ fn draw_card(
         status.append(&mut warnings);
     }
     // The glyph also shows the role, so the word is dropped first when space is short.
-    let is_redundant = detail == Detail::Lines && node.name.contains(&node.role);
+    let is_redundant = detail == Detail::Lines && node.name.contains(node.role.name());
     if (is_redundant && !is_plain || pieces_width(&status) > room)
         && status.len() > usize::from(is_plain)
         && node.state == NodeState::Up
@@ -295,9 +295,8 @@ fn status(node: &NodeView, member: &MemberView, value: Option<&str>) -> Vec<(Str
     );
     pieces.extend(value.map(|it| (it.to_owned(), Tint::Strong)));
     // An instance of a service stores nothing, so its card has room for its version.
-    if node.role == "instance" && node.state == NodeState::Up && !node.doing.is_empty() {
-        let phase = node.doing.split(", ").next().unwrap_or_default();
-        pieces = vec![(phase.to_owned(), Tint::Plain)];
+    if let Some(phase) = node.phase.as_ref().filter(|_| node.state == NodeState::Up) {
+        pieces = vec![(phase.clone(), Tint::Plain)];
     }
     pieces
 }

@@ -14,7 +14,7 @@ use ratatui::text::{Line, Span};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::NodeId;
 use seedbed_view::view::{
-    EventView, FactView, InsideView, NodeState, NodeView, Ratio, ShapeView, StorageView,
+    EventView, FactKind, FactView, InsideView, NodeState, NodeView, Ratio, ShapeView, StorageView,
 };
 
 use super::boxes::{self, Label};
@@ -136,9 +136,6 @@ const WIDE: usize = 92;
 /// The height of a screen on which a lesson lists an engine's latest events.
 const TALL: u16 = 36;
 
-/// The labels of the facts that say why an engine has its costs, most important first.
-const WORK_FACTS: [&str; 6] = ["filters", "done", "policy", "writes", "splits", "redo log"];
-
 /// The unit of amplification.
 const UNIT: &str = "disk bytes per byte of user data";
 
@@ -172,7 +169,7 @@ fn draw_store(model: &Model, store: &StorageView, area: Rect, canvas: &mut Canva
         Some(lab) => amplification_bars(model, lab, inside, width),
         None => vec![amplification(model, inside, width)],
     };
-    let doing = (inside.facts.iter()).find(|it| it.label == "doing" && lesson(model).is_none());
+    let doing = (inside.facts.iter()).find(|it| is_activity(it) && lesson(model).is_none());
     top.extend(
         doing
             .into_iter()
@@ -263,8 +260,12 @@ fn doing_lines(model: &Model, fact: &FactView, width: usize) -> Vec<Line<'static
     text.into_iter().enumerate().map(line).collect()
 }
 
+fn is_activity(fact: &FactView) -> bool {
+    matches!(fact.kind, FactKind::Busy | FactKind::Idle)
+}
+
 fn tint(fact: &FactView) -> Tint {
-    if fact.is_under_way {
+    if fact.kind == FactKind::Busy {
         Tint::Doubtful
     } else {
         Tint::Plain
@@ -423,15 +424,15 @@ fn groups(model: &Model, store: &StorageView, inside: &InsideView, width: usize)
         let recovery = inside
             .facts
             .iter()
-            .filter(|it| has_restarted && it.label == "started");
+            .filter(|it| has_restarted && it.kind == FactKind::Recovery);
         groups.extend(recovery.map(|it| Group {
             rank: 0,
             lines: fact_lines(model, it, width),
         }));
-        for label in WORK_FACTS {
-            let work = inside.facts.iter().filter(|fact| fact.label == label);
+        for kind in [FactKind::Filters, FactKind::Work, FactKind::RedoLog] {
+            let work = inside.facts.iter().filter(|fact| fact.kind == kind);
             // A restart's time depends on the log.
-            let is_urgent = has_restarted && label == "redo log";
+            let is_urgent = has_restarted && kind == FactKind::RedoLog;
             groups.extend(work.map(|fact| Group {
                 rank: if is_urgent { 1 } else { SHAPE_RANK },
                 lines: fact_lines(model, fact, width),
@@ -449,7 +450,7 @@ fn groups(model: &Model, store: &StorageView, inside: &InsideView, width: usize)
         });
     }
     groups.extend(events(model, store, width));
-    let facts = inside.facts.iter().filter(|fact| fact.label != "doing");
+    let facts = inside.facts.iter().filter(|fact| !is_activity(fact));
     groups.extend(facts.map(|fact| Group {
         rank: fact.rank,
         lines: fact_lines(model, fact, width),

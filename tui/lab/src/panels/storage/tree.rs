@@ -5,12 +5,11 @@ use std::ops::Range;
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use seedbed_view::view::{PageView, TreeLevelView, TreeView};
+use seedbed_view::view::{PageView, TreeLevelView, TreeView, bars};
 
 use super::{LABEL, labelled};
 use crate::canvas::Canvas;
 use crate::model::Model;
-use crate::panels::bars;
 use crate::panels::boxes::fit_note;
 use crate::text;
 use crate::theme::Tint;

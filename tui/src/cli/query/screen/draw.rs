@@ -16,7 +16,6 @@ use super::model::{Model, Panel};
 use super::{panels, status};
 use seedbed_lab::canvas::{Canvas, Target};
 use seedbed_lab::layout::{SMALLEST, padded};
-use seedbed_lab::text;
 use seedbed_lab::theme::Tint;
 
 /// Draws the screen into a new buffer.
@@ -163,8 +162,8 @@ fn without_columns<'a>(line: &'a Line<'_>, mut count: usize) -> Line<'a> {
             && let Some(grapheme) = rest.next()
         {
             // Half of a wide character is shown as a space.
-            padding = text::width(grapheme).saturating_sub(count);
-            count = count.saturating_sub(text::width(grapheme));
+            padding = seedbed_text::layout::width(grapheme).saturating_sub(count);
+            count = count.saturating_sub(seedbed_text::layout::width(grapheme));
         }
         Span::styled(" ".repeat(padding) + rest.as_str(), span.style)
     });
@@ -193,14 +192,14 @@ fn draw_more(area: Rect, above: usize, rest: usize, visible: usize, canvas: &mut
 
 /// Writes a label on the border in line `y`, ending at the right edge of `area`.
 fn draw_label(area: Rect, y: u16, label: &str, tint: Tint, canvas: &mut Canvas<'_>) {
-    let width = (text::width(label) as u16 + 2).min(area.width);
+    let width = (seedbed_text::layout::width(label) as u16 + 2).min(area.width);
     let place = Rect::new(area.right() - width, y, width, 1);
     canvas.text(place, 0, &format!(" {label} "), tint);
 }
 
 fn draw_hints(model: &Model, mut line: Rect, canvas: &mut Canvas<'_>) {
     let mut hints = status::hints(model);
-    let width = |(key, effect): &(&str, &str)| text::width(key) + effect.len() + 3;
+    let width = |(key, effect): &(&str, &str)| seedbed_text::layout::width(key) + effect.len() + 3;
     while hints.len() > 2 && hints.iter().map(width).sum::<usize>() > usize::from(line.width) + 2 {
         hints.remove(hints.len() - 3);
     }

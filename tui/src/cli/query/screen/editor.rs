@@ -6,7 +6,7 @@ use std::ops::Range;
 use seedbed_text::visible;
 use unicode_segmentation::UnicodeSegmentation;
 
-use seedbed_lab::text;
+use seedbed_text::layout;
 
 /// The text being edited, and earlier texts.
 #[derive(Clone, Debug, Default)]
@@ -219,14 +219,16 @@ pub(super) fn row_of(rows: &[Range<usize>], offset: usize) -> usize {
 pub(super) fn shown(grapheme: &str) -> Cow<'_, str> {
     match grapheme {
         "\t" => "  ".into(),
-        _ if text::width(grapheme) == 0 => grapheme.escape_unicode().to_string().into(),
+        _ if layout::width(grapheme) == 0 => grapheme.escape_unicode().to_string().into(),
         _ => visible::line(grapheme),
     }
 }
 
 /// Returns the number of columns in which a text is displayed.
 pub(super) fn columns(text: &str) -> usize {
-    text.graphemes(true).map(|it| text::width(&shown(it))).sum()
+    text.graphemes(true)
+        .map(|it| layout::width(&shown(it)))
+        .sum()
 }
 
 #[cfg(test)]

@@ -16,8 +16,8 @@ use seedbed_ordered::SortedMap;
 use seedbed_query::{GraphElement, Language, Rows, Value};
 use seedbed_text::visible;
 
-use seedbed_lab::text;
 use seedbed_lab::theme::Tint;
+use seedbed_text::layout;
 
 /// The number of rows, of vertices and of edges up to which a result is drawn.
 const ITEMS_MAX: usize = 60;
@@ -172,11 +172,11 @@ impl Drawing<'_> {
         if was_seen && !is_root {
             return;
         }
-        let margin = margin.to_owned() + &" ".repeat(text::width(&caption(vertex)));
+        let margin = margin.to_owned() + &" ".repeat(layout::width(&caption(vertex)));
         let edges: Vec<&Edge> = graph.edges.iter().filter(|it| it.tail == vertex).collect();
         // The last column is kept for the mark of a postponed vertex.
         let end =
-            |it: &&Edge| text::width(&format!("{margin}─{}─►{}…", it.label, caption(it.head)));
+            |it: &&Edge| layout::width(&format!("{margin}─{}─►{}…", it.label, caption(it.head)));
         if !is_root && edges.iter().any(|it| end(it) > self.width) {
             self.postponed.push_back(vertex);
             return self.put("…".to_owned(), Tint::Dim);
@@ -192,7 +192,7 @@ impl Drawing<'_> {
             self.put("─►".to_owned(), Tint::Dim);
             let (below, gap) = (
                 if is_last { ' ' } else { '│' },
-                text::width(&edge.label) + 2,
+                layout::width(&edge.label) + 2,
             );
             self.visit(edge.head, &format!("{margin}{below}{:gap$}", ""));
         }
@@ -222,5 +222,5 @@ fn local_name(term: &str) -> &str {
 }
 
 fn shortened(caption: &str) -> String {
-    text::fit(&visible::line(caption), CAPTION_COLUMNS_MAX)
+    layout::fit(&visible::line(caption), CAPTION_COLUMNS_MAX)
 }

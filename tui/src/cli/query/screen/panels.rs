@@ -335,7 +335,11 @@ fn join_details(step: &mut Step) {
 }
 
 fn widest(texts: &[String]) -> usize {
-    texts.iter().map(|it| text::width(it)).max().unwrap_or(0)
+    texts
+        .iter()
+        .map(|it| seedbed_text::layout::width(it))
+        .max()
+        .unwrap_or(0)
 }
 
 fn region_name(footprint: &Footprint) -> String {

@@ -599,13 +599,13 @@ fn past_the_budget_nobody_can_say() {
     let ruling = linearizable::check(&question(&sketch.history, &setting)).expect("supported");
     assert_eq!(
         ruling.finding,
-        Finding::Undecided("the search for an order ran out of its budget of states".to_owned())
+        Finding::Undecided("the search for an order ran out of its budget of states".into())
     );
     setting.budget.states = u64::MAX;
     setting.budget.bytes = 100_000;
     let ruling = linearizable::check(&question(&sketch.history, &setting)).expect("supported");
     assert_eq!(
         ruling.finding,
-        Finding::Undecided("the search for an order ran out of its budget of bytes".to_owned())
+        Finding::Undecided("the search for an order ran out of its budget of bytes".into())
     );
 }

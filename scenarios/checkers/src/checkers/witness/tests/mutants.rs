@@ -3,6 +3,7 @@
 
 use seedbed_sim::Instant;
 use seedbed_test_size::size;
+use seedbed_text::Text;
 
 use crate::checkers::witness::minimise;
 use crate::checkers::{Check, Model, Order, Question, Ruling, Unsupported, Witness};
@@ -195,7 +196,7 @@ fn stale_judge(question: &Question<'_>) -> Result<Ruling, Unsupported> {
                 history,
                 operations,
                 question.at,
-                String::new(),
+                Text::new(),
                 Vec::new(),
             ));
         }

@@ -316,8 +316,8 @@ impl CheckResult {
     pub(super) fn judgement(&self, history: &History) -> Judgement {
         match (&self.first, &self.doubt) {
             (Some((finding, _)), _) => finding.judgement(history),
-            (None, Some(reason)) if self.applies => Judgement::Undecided(reason.clone()),
-            (None, Some(reason)) => Judgement::NotJudged(reason.clone()),
+            (None, Some(reason)) if self.applies => Judgement::Undecided(reason.clone().into()),
+            (None, Some(reason)) => Judgement::NotJudged(reason.clone().into()),
             (None, None) => Judgement::Holds,
         }
     }

@@ -6,6 +6,7 @@ use seedbed_layers::LowerConfig;
 use seedbed_ordered::SortSlice;
 use seedbed_services::{Note, Place, Target};
 use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_text::{Text, text};
 
 use super::{Inquiry, is_failure};
 use crate::families::checks::Sentence;
@@ -30,7 +31,8 @@ impl Inquiry<'_> {
             Some((
                 *event,
                 note.downcast_ref::<LayerNote>()?
-                    .sentence(&|it| self.name(it).to_owned())?,
+                    .sentence(&|it| self.name(it).to_owned())?
+                    .into(),
             ))
         });
         let mut events = Vec::from_iter(
@@ -60,7 +62,7 @@ impl Inquiry<'_> {
             .zip(next)
             .filter(|(old, new)| old.node == new.node && old.at < new.at)
         {
-            self.say(format!(
+            self.say(text!(
                 "{} came back without data that it had reported as durable. It led again, so the \
                  other replicas adopted its shorter log.",
                 self.name(old.node)
@@ -96,7 +98,7 @@ impl Inquiry<'_> {
         let failure = self.own.iter().find(|it| {
             it.0.at >= since && (is_failure(it.1) || matches!(it.1, Note::TimedOut { .. }))
         });
-        let failure = failure.map(|it| (it.0, it.1.sentence(|it| self.name(it))));
+        let failure = failure.map(|it| (it.0, it.1.sentence(|it| self.name(it)).into()));
         let crash = self.crashes().find(|it| {
             it.0.at >= since
                 && matches!(
@@ -126,7 +128,7 @@ impl Inquiry<'_> {
                 .and_then(|it| it.downcast_ref::<Audit>()?.cache_misses.get(&index));
             let misses = misses.map_or(0, |it| it.iter().filter(|it| **it > from).count()) as u64;
             if misses > 0 {
-                self.say(format!(
+                self.say(text!(
                     "After the trigger, {} still missed {}, and each miss added load behind it.",
                     store.name,
                     plural(misses, "time")
@@ -141,7 +143,7 @@ impl Inquiry<'_> {
                 })
                 .count() as u64;
             if late > 0 && store.work > Span::ZERO {
-                self.say(format!(
+                self.say(text!(
                     "{} to {} timed out after the trigger had ended. It spends {} on each \
                      request, even if the caller has given up and will not use the answer.",
                     plural(late, "call"),
@@ -152,16 +154,16 @@ impl Inquiry<'_> {
         }
     }
 
-    fn crashes(&self) -> impl Iterator<Item = (TraceEvent, String)> {
+    fn crashes(&self) -> impl Iterator<Item = (TraceEvent, Text)> {
         self.events_from(EventId(1))
             .filter(|it| matches!(it.what, What::Crash { .. }))
-            .map(|it| (it, "crashes".to_owned()))
+            .map(|it| (it, "crashes".into()))
     }
 
     /// States the reason, and then a finding's steps and some events in order of time.
     fn narrate(
         &mut self,
-        events: Vec<(TraceEvent, String)>,
+        events: Vec<(TraceEvent, Text)>,
         reason: &str,
         finding: &Finding,
     ) -> Option<()> {
@@ -172,7 +174,7 @@ impl Inquiry<'_> {
                 .map(|(it, text)| (it.at, Some(it), format!("{} {text}", self.name(it.node)))),
         );
         lines.order_by_key(|it| it.0);
-        self.say(reason.to_owned());
+        self.say(reason.into());
         for (at, event, text) in &lines {
             let step = Sentence::step(*event, &(self.violation.time)(*at), text);
             self.cause.statements.push(step);

@@ -4,6 +4,7 @@ use seedbed_checkers::checkers::dataflow::Finding;
 use seedbed_ordered::SortSlice;
 use seedbed_services::{Note, Place, Receiver};
 use seedbed_sim::{EventId, Instant, NodeId};
+use seedbed_text::text;
 
 use super::{Inquiry, is_failure, last};
 use crate::families::checks::Sentence;
@@ -65,7 +66,7 @@ impl Inquiry<'_> {
                     let step = Sentence::step(None, &(self.violation.time)(*at), text);
                     self.cause.statements.push(step);
                 }
-                self.say(reason.clone());
+                self.say(reason.clone().into());
                 self.cause.moment = self.last_event(node, at, &|_| true);
                 self.cause.period = Some((steps.first()?.0, at));
                 Some(())
@@ -87,7 +88,7 @@ impl Inquiry<'_> {
         });
         match published {
             Some(published) => self.quote(published),
-            None => self.say(format!(
+            None => self.say(text!(
                 "{name} had accepted the work of {} by {}.",
                 finding.request,
                 time(since)
@@ -108,7 +109,7 @@ impl Inquiry<'_> {
                 }
                 _ => "could no longer read that from its disk",
             };
-            self.say(format!("By {}, {name} {loss}.", time(at)));
+            self.say(text!("By {}, {name} {loss}.", time(at)));
             return Some(());
         };
         let predicate = match place {
@@ -183,10 +184,10 @@ impl Inquiry<'_> {
         match consumer {
             None => self.say(
                 "The message was sent with `tell`, which gets no response and is never repeated."
-                    .to_owned(),
+                    .into(),
             ),
             Some(consumer) if consumer.acknowledges_early && skipped.is_none() => {
-                self.say(format!(
+                self.say(text!(
                     "{} acknowledges a message before its handler has run, so the broker did not \
                      deliver it again.",
                     consumer.name
@@ -195,7 +196,7 @@ impl Inquiry<'_> {
             Some(it) if !settings.brokers[it.broker].is_confirmed && published.is_none() => {
                 self.say(
                     "The broker never added the message, and with `acks = 0` nobody noticed."
-                        .to_owned(),
+                        .into(),
                 );
             }
             Some(_) => {}

@@ -15,6 +15,7 @@ use seedbed_ordered::SortedSet;
 use seedbed_report::text::plural;
 use seedbed_services::{DamageKind, Failure, Note, Place, Redelivery, Settings};
 use seedbed_sim::{EventId, Instant, NodeId, RequestId};
+use seedbed_text::{Piece, Text, text};
 
 pub(super) use self::outages::of_outage;
 use super::audit::{Audit, Clue};
@@ -132,13 +133,13 @@ impl<'a> Inquiry<'a> {
             "backward"
         };
         self.say(if damage.kind == DamageKind::LostField {
-            format!(
+            text!(
                 "Version {reader} writes back only what it knows of a record of version {writer}."
             )
         } else if schema.is_strict && reader < writer {
-            format!("The schema {name} allows no unknown field.")
+            text!("The schema {name} allows no unknown field.")
         } else if reader != writer {
-            format!(
+            text!(
                 "Version {reader} of {name} cannot read every record of version {writer}, so the \
                  change is not {direction} compatible."
             )
@@ -165,7 +166,7 @@ impl<'a> Inquiry<'a> {
         })?;
         self.quote(first);
         self.repetition(first.0, again);
-        self.describe(again, &format!("applied {name} again"));
+        self.describe(again, &text!("applied {name} again"));
         self.cause.moment = Some(again);
         self.cause.period = Some((self.violation.operation?.invoked_at, again.at));
         let Place::Store(store, _) = self.place(again.node)? else {
@@ -173,12 +174,12 @@ impl<'a> Inquiry<'a> {
         };
         let store = &self.settings.stores[store];
         self.say(match store.idempotency_keys {
-            None => format!(
+            None => text!(
                 "{} has no idempotency keys to recognise a repeat.",
                 store.name
             ),
             Some(lifetime) if lifetime <= again.at.since(first.0.at) => {
-                format!("The idempotency key had expired after {lifetime}.")
+                text!("The idempotency key had expired after {lifetime}.")
             }
             Some(_) => return None,
         });
@@ -219,8 +220,7 @@ impl<'a> Inquiry<'a> {
                 }
                 _ => self.say(
                     "That request was not retried or redelivered. The repeat came from a handler's \
-                     own steps, another request for the key, or a duplicate on the network."
-                        .to_owned(),
+                     own steps, another request for the key, or a duplicate on the network.".into(),
                 ),
             }
             return;
@@ -232,7 +232,7 @@ impl<'a> Inquiry<'a> {
                 "response"
             };
             let (time, node) = ((self.violation.time)(lost.at), self.name(lost.node));
-            let clause = format!("the {noun} was lost on its way to {node}");
+            let clause = text!("the {noun} was lost on its way to {node}");
             (self.cause.statements).push(Sentence::step(Some(lost), &time, &clause));
         }
         let reason = last(&self.own, &|it, note| {
@@ -272,7 +272,7 @@ impl<'a> Inquiry<'a> {
             self.quote(note);
         }
         self.cause.moment = Some(first.0);
-        let text = format!(
+        let text = text!(
             "The broker kept delivering the message, which failed {} until {}.",
             plural(failures.len() as u64, "time"),
             (self.violation.time)(latest.at)
@@ -284,9 +284,9 @@ impl<'a> Inquiry<'a> {
             let is_own = |place| matches!(place, Place::Instance(service, _) if service == it.endpoint.service);
             it.max_deliveries.is_none() && self.place(latest.node).is_some_and(is_own)
         })?;
-        self.say(format!("{} has no limit on deliveries.", consumer.name));
+        self.say(text!("{} has no limit on deliveries.", consumer.name));
         if self.settings.brokers[consumer.broker].is_log {
-            self.say("A log delivers each partition in order, so later records wait.".to_owned());
+            self.say("A log delivers each partition in order, so later records wait.".into());
         }
         Some(())
     }
@@ -306,7 +306,7 @@ impl<'a> Inquiry<'a> {
         self.say(
             "The handler takes longer than the `visibility_timeout`, so the broker takes the \
              message back each time before it is acknowledged."
-                .to_owned(),
+                .into(),
         );
         self.quote(expiry);
         Some(())
@@ -335,7 +335,7 @@ impl<'a> Inquiry<'a> {
         // A mechanism that is ten times rarer than the failures does not explain them.
         let is_failed = |it: &&Noted<'_>| is_failure(it.1) || matches!(it.1, Note::TimedOut { .. });
         let failed = SortedSet::from_iter(later.iter().filter(is_failed).map(|it| subject(it.1)));
-        let mut count = |is_it: &dyn Fn(&Note) -> bool, text: &dyn Fn(u64) -> String| {
+        let mut count = |is_it: &dyn Fn(&Note) -> bool, text: &dyn Fn(u64) -> Text| {
             let count = later.iter().filter(|it| is_it(it.1)).count();
             if let Some((event, _)) = last(&later, &|_, it| is_it(it))
                 && 10 * count >= failed.len()
@@ -349,7 +349,7 @@ impl<'a> Inquiry<'a> {
         count(
             &|it| matches!(it, Note::Served { is_late: true, .. }),
             &|it| {
-                format!(
+                text!(
                     "After the trigger ended at {since}, workers finished {} whose callers had \
                  already given up, while newer ones waited until they timed out too.",
                     plural(it, "request")
@@ -357,7 +357,7 @@ impl<'a> Inquiry<'a> {
             },
         );
         count(&|it| matches!(it, Note::Retry { .. }), &|it| {
-            format!(
+            text!(
                 "Retries added {} to the load after {since}.",
                 plural(it, "attempt")
             )
@@ -373,7 +373,7 @@ impl<'a> Inquiry<'a> {
                 )
             },
             &|it| {
-                format!(
+                text!(
                     "After {since}, {} had a fencing token below one that the store had seen.",
                     plural(it, "request")
                 )
@@ -383,7 +383,7 @@ impl<'a> Inquiry<'a> {
             let text = "A `crash` step stops each instance again as soon as it gets a request.";
             self.cause
                 .statements
-                .push(Sentence::reason(Some(crash), text.to_owned()));
+                .push(Sentence::reason(Some(crash), text.into()));
         }
         if self.abandoned_lock().is_none() {
             self.quote(last(&later, &|_, it| is_failure(it))?);
@@ -409,10 +409,10 @@ impl<'a> Inquiry<'a> {
         self.quote(rejection);
         let store = &self.settings.stores[index];
         let end = match store.lease {
-            Some(lease) => format!("until its `lease` of {lease} expires"),
-            None => "forever, because the store has no `lease`".to_owned(),
+            Some(lease) => text!("until its `lease` of {lease} expires"),
+            None => "forever, because the store has no `lease`".into(),
         };
-        self.say(format!(
+        self.say(text!(
             "A handler that crashes or fails does not unlock. Its lock in {} is then held {end}.",
             store.name
         ));
@@ -442,13 +442,13 @@ impl<'a> Inquiry<'a> {
             .find(|it| it.node == after.node && matches!(it.what, What::Crash { .. }))
     }
 
-    fn say(&mut self, text: String) {
+    fn say(&mut self, text: Text) {
         self.cause.statements.push(Sentence::reason(None, text));
     }
 
     /// Adds a sentence whose subject is the event's node.
-    fn describe(&mut self, event: TraceEvent, predicate: &str) {
-        let clause = format!("{} {predicate}", self.name(event.node));
+    fn describe(&mut self, event: TraceEvent, predicate: impl Piece) {
+        let clause = text!("{} {predicate}", self.name(event.node));
         let step = Sentence::step(Some(event), &(self.violation.time)(event.at), &clause);
         self.cause.statements.push(step);
     }

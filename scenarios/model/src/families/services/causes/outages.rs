@@ -4,6 +4,7 @@ use seedbed_checkers::checkers::dataflow::request_of;
 use seedbed_report::text::plural;
 use seedbed_services::{Failure, Note, Place, Settings, Target};
 use seedbed_sim::NodeId;
+use seedbed_text::{Text, text};
 use seedbed_view::view::IncidentKind;
 
 use super::{Noted, is_failure, last, subject};
@@ -74,7 +75,7 @@ pub(in crate::families::services) fn of_outage(
     };
     let quote = |(event, note): Noted<'_>| {
         let (time, name) = ((facts.time)(event.at), |it| facts.scenario.name(it));
-        let clause = format!("{} {}", name(event.node), note.sentence(name));
+        let clause = text!("{} {}", name(event.node), note.sentence(name));
         Sentence::step(Some(event), &time, &clause)
     };
     let late = late.filter(|it| it.0.event != first.0.event);
@@ -91,7 +92,7 @@ pub(in crate::families::services) fn of_outage(
 }
 
 /// Describes the limit of a part that a request ran into.
-fn limit(settings: &Settings, part: Target, failure: Failure, is_late: bool) -> Option<String> {
+fn limit(settings: &Settings, part: Target, failure: Failure, is_late: bool) -> Option<Text> {
     Some(match (part, failure) {
         (Target::Service(it), _) if failure == Failure::Overloaded || is_late => {
             let service = &settings.services[it];
@@ -100,7 +101,7 @@ fn limit(settings: &Settings, part: Target, failure: Failure, is_late: bool) -> 
             } else {
                 "was overloaded"
             };
-            format!(
+            text!(
                 "{} {verdict}: each instance has {} and a queue of {}.",
                 service.name,
                 plural(service.workers.into(), "worker"),
@@ -109,7 +110,7 @@ fn limit(settings: &Settings, part: Target, failure: Failure, is_late: bool) -> 
         }
         (Target::Broker(it), Failure::Overloaded) => {
             let broker = &settings.brokers[it];
-            format!(
+            text!(
                 "{} was full, with {}.",
                 broker.name,
                 plural(broker.capacity.into(), "message")
@@ -117,7 +118,7 @@ fn limit(settings: &Settings, part: Target, failure: Failure, is_late: bool) -> 
         }
         (Target::Store(it), Failure::Unavailable) => {
             let name = &settings.stores[it].name;
-            format!("{name} accepts no writes while it is read-only or copies its table.")
+            text!("{name} accepts no writes while it is read-only or copies its table.")
         }
         _ => return None,
     })
