@@ -1,6 +1,5 @@
 #![doc = include_str!("../README.md")]
 
-#[doc(hidden)]
 pub mod bitmap;
 mod fields;
 pub mod varint;

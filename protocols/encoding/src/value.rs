@@ -114,7 +114,6 @@ impl Value {
     }
 
     /// Estimates the memory that the value takes, in the same way on every platform.
-    #[doc(hidden)]
     pub fn memory_bytes(&self) -> usize {
         let inside = match self {
             Self::String(text) => text.len(),

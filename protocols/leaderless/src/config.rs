@@ -139,7 +139,6 @@ pub struct Restore {
 }
 
 /// A deliberate bug, used to prove that the checkers detect it. **For tests only.**
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Planted {
     /// No bug.

@@ -15,7 +15,6 @@ use seedbed_storage::Milestones;
 
 impl Replica {
     /// Behaves like [`Inspect::value`], but leaves the replica as it is. Pass a copy of its disk.
-    #[doc(hidden)]
     pub fn peek(&self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
         Some(stored_value(&self.store.peek(disk, key).ok()?))
     }

@@ -22,7 +22,6 @@ fn text(bytes: &Bytes) -> String {
 
 impl Replica {
     /// Behaves like [`Inspect::value`], but leaves the replica as it is. Pass a copy of its disk.
-    #[doc(hidden)]
     pub fn peek(&self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
         let record = self.store.peek(disk, key).ok()?;
         Some(self.stored_value(record))

@@ -71,7 +71,6 @@ impl Step {
     }
 
     /// Like [`forbids`](Self::forbids), for a read that may also have found nothing.
-    #[doc(hidden)]
     pub fn forbids_after(&self, record: Option<&Value>) -> bool {
         let holds = |it: &Condition| it.test(record, record.is_some()) == Some(true);
         self.precondition()

@@ -112,7 +112,6 @@ impl Activity {
         cx.note(self.into_note(request, key));
     }
 
-    #[doc(hidden)]
     pub fn into_note(self, request: RequestId, key: Bytes) -> Note {
         Note::Fact {
             fact: Fact {

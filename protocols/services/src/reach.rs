@@ -35,7 +35,6 @@ impl Settings {
 
     /// Returns the [names](Self::work_name) of the work that a request to `endpoint` must finish
     /// before it is acknowledged, whatever its conditions.
-    #[doc(hidden)]
     pub fn required_work(&self, endpoint: Endpoint) -> BTreeSet<&str> {
         let (mut work, mut seen) = (BTreeSet::new(), BTreeSet::new());
         let mut pending = vec![endpoint];
@@ -57,13 +56,11 @@ impl Settings {
     }
 
     /// Returns whether a request to `endpoint` can lead to the work with this name.
-    #[doc(hidden)]
     pub fn may_do(&self, endpoint: Endpoint, name: &str) -> bool {
         self.may_lead_to(endpoint, |it| self.work_name(it) == Some(name))
     }
 
     /// Returns the [names](Self::work_name) of the work that any handler does.
-    #[doc(hidden)]
     pub fn work_names(&self) -> BTreeSet<&str> {
         self.remotes().filter_map(|it| self.work_name(it)).collect()
     }
@@ -78,20 +75,17 @@ impl Settings {
     }
 
     /// Returns whether any handler frees a lock in a store.
-    #[doc(hidden)]
     pub fn frees_locks(&self, store: usize) -> bool {
         self.remotes().any(|it| *it == Remote::Unlock(store))
     }
 
     /// Returns whether any handler reads or sums a store's records.
-    #[doc(hidden)]
     pub fn is_read(&self, store: usize) -> bool {
         self.remotes()
             .any(|it| *it == Remote::Read(store) || *it == Remote::Sum(store))
     }
 
     /// Iterates over all handlers.
-    #[doc(hidden)]
     pub fn endpoints(&self) -> impl Iterator<Item = Endpoint> {
         self.services.iter().enumerate().flat_map(|(service, it)| {
             (0..it.handlers.len()).map(move |handler| Endpoint { service, handler })

@@ -42,7 +42,6 @@ impl Settings {
     }
 
     /// Returns a record as views show it.
-    #[doc(hidden)]
     pub fn shown(&self, record: Option<Encoded>) -> StoredValue {
         let text = |it| {
             self.read_as_written(&it)

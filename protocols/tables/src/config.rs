@@ -21,7 +21,6 @@ pub enum Routing {
 }
 
 /// A bug that is planted deliberately to prove that the tests detect it. **For tests only.**
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Planted {
     /// No bug.

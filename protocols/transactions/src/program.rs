@@ -91,7 +91,6 @@ impl Program {
     }
 
     /// Returns each key that a statement sets or deletes, and whether it deletes it.
-    #[doc(hidden)]
     pub fn written_keys(&self) -> impl Iterator<Item = (&Bytes, bool)> {
         self.commands().filter_map(|(_, command)| match command {
             Command::Put(key, value) => {

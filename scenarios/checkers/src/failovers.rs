@@ -239,14 +239,12 @@ pub fn lost_between<'a>(
 }
 
 /// The identity of a log entry.
-#[doc(hidden)]
 pub struct EntryId {
     pub epoch: u64,
     pub index: u64,
 }
 
 /// Returns the entry of an acknowledged update. `reigns` must be sorted [by epoch](by_epoch).
-#[doc(hidden)]
 pub fn acknowledged_entry(reigns: &[&Reign], update: &Operation) -> Option<EntryId> {
     let update = Some(update).filter(|update| update.is_update() && update.is_ok())?;
     let (reign, _, index) = acknowledgement(reigns, update)?;

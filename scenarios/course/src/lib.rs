@@ -61,5 +61,4 @@ pub use exercise::{Answer, Exercise, Kind, RunCount};
 pub use grade::{Grade, Replay, Status};
 pub use program::ProgramExercise;
 pub use simulation::{Simulation, Variant};
-#[doc(hidden)]
 pub use story::timeline;

@@ -204,7 +204,6 @@ fn time(ms: f64) -> String {
 }
 
 /// Returns the timeline that a grade shows for a run. It is public for the integration tests.
-#[doc(hidden)]
 pub fn timeline(session: &Session) -> String {
     Story::timeline(session).text
 }

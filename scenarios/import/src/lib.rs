@@ -61,7 +61,6 @@ use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::encoding::Decoder;
 
 pub use finals::read_finals;
-#[doc(hidden)]
 pub use ignored::IgnoredField;
 pub use json::read_value;
 pub use transactions::ImportedTransactions;
@@ -192,7 +191,6 @@ impl Imported {
     }
 
     /// Returns the fields of client events that were ignored, in order of first appearance.
-    #[doc(hidden)]
     pub fn ignored_fields(&self) -> &[IgnoredField] {
         &self.ignored.0
     }

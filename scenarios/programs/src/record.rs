@@ -38,7 +38,6 @@ impl Position {
     }
 
     /// Returns the position after one more input.
-    #[doc(hidden)]
     #[must_use]
     pub fn after(self, input: &Input) -> Self {
         let json;

@@ -81,7 +81,6 @@ impl Records {
 
 /// Keeps the record of one seed between the runs of a search, so that a node whose inputs are
 /// unchanged needs no process.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct RecordCache(Mutex<Option<Arc<Record>>>);
 

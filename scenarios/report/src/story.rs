@@ -39,7 +39,6 @@ enum Source {
 }
 
 impl StoryLine {
-    #[doc(hidden)]
     pub fn operation(operation: &Operation, topic: String, text: Text) -> Self {
         Self {
             at_ms: operation.invoked_at.as_millis_f64(),
@@ -51,7 +50,6 @@ impl StoryLine {
         }
     }
 
-    #[doc(hidden)]
     pub fn fault(at: Instant, topic: &str, text: Text) -> Self {
         Self {
             source: Source::Fault,
@@ -59,7 +57,6 @@ impl StoryLine {
         }
     }
 
-    #[doc(hidden)]
     pub fn event(at: Instant, topic: &str, text: Text) -> Self {
         Self {
             at_ms: at.as_millis_f64(),
@@ -70,7 +67,6 @@ impl StoryLine {
     }
 
     /// Returns the event that began the line's operation, if it describes one.
-    #[doc(hidden)]
     pub fn invocation(&self) -> Option<EventId> {
         match self.source {
             Source::Operation { invoked_event } => Some(EventId(invoked_event)),
@@ -83,12 +79,10 @@ impl StoryLine {
     }
 
     /// Returns whether the line is a crash that follows what the node did at the same instant.
-    #[doc(hidden)]
     pub fn ends_a_step(&self) -> bool {
         self.source == Source::Fault && self.topic == "crash-after-send"
     }
 
-    #[doc(hidden)]
     pub fn at(&self) -> Instant {
         Instant::from_nanos(nanos(self.at_ms))
     }

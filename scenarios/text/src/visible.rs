@@ -23,7 +23,6 @@ pub fn line(text: &str) -> Cow<'_, str> {
 
 /// Puts a value in double quotes, with escapes for what a reader could not see. The marks that belong
 /// to a letter or an emoji stay as they are.
-#[doc(hidden)]
 pub fn quoted(text: &str) -> String {
     // Most text has nothing to escape, and finding graphemes is slow.
     let is_plain = |byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\\');
@@ -43,14 +42,12 @@ pub fn quoted(text: &str) -> String {
 }
 
 /// Escapes the characters that have a meaning in XML and HTML.
-#[doc(hidden)]
 pub fn markup(text: &str) -> String {
     let text = text.replace('&', "&amp;").replace('"', "&quot;");
     text.replace('<', "&lt;").replace('>', "&gt;")
 }
 
 /// Returns whether printing a character has a side effect, instead of just displaying it.
-#[doc(hidden)]
 pub fn acts(c: char) -> bool {
     // This covers the ASCII and Latin-1 control characters, and the bidirectional embeddings,
     // overrides and isolates. XML forbids U+FFFE and U+FFFF, so they would make a picture
@@ -60,7 +57,6 @@ pub fn acts(c: char) -> bool {
 }
 
 /// Appends the escape sequence for a character.
-#[doc(hidden)]
 pub fn push_written_out(out: &mut String, c: char) {
     match c {
         '\n' => out.push_str("\\n"),

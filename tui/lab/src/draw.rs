@@ -9,7 +9,6 @@ mod lesson;
 mod prompt;
 mod story;
 
-#[doc(hidden)]
 pub use lesson::sentence_fits;
 
 use ratatui::buffer::Buffer;
@@ -27,7 +26,6 @@ pub fn draw(model: &Model, buffer: &mut Buffer) -> Vec<(Rect, Target)> {
 }
 
 /// Like [`draw`], with marks on the `finished` lessons of the catalog. They move no clickable area.
-#[doc(hidden)]
 pub fn draw_with_progress(
     model: &Model,
     finished: &[String],
@@ -106,7 +104,6 @@ pub fn focused_cells(model: &Model) -> (&'static str, Buffer) {
 }
 
 /// Returns the cells of a lesson's picture, without its title, its sentence and its keys.
-#[doc(hidden)]
 pub fn picture_cells(model: &Model) -> Buffer {
     canvas::crop(&screen(model), layout::regions(model).body)
 }

@@ -91,7 +91,6 @@ pub fn explore_command(
 }
 
 /// Like [`explore_command`], but uses `program` as the shell command that starts the program.
-#[doc(hidden)]
 pub fn explore_command_for(
     program: &str,
     source: &str,
@@ -110,7 +109,6 @@ pub fn explore_command_for(
 }
 
 /// Wraps a paragraph to the right of a label. Each line comes with the label or an equal indent.
-#[doc(hidden)]
 pub fn hanging(label: &str, paragraph: &str, columns: usize) -> Vec<[String; 2]> {
     let indent = " ".repeat(width(label));
     let lines = wrap(paragraph, columns.saturating_sub(indent.len()));

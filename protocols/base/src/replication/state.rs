@@ -378,7 +378,6 @@ impl State {
     }
 
     /// Sets the position without applying or undoing any entries. Used for a planted bug.
-    #[doc(hidden)]
     pub fn pretend(&mut self, disk: &mut dyn Disk, applied: LogIndex) -> Result<(), EngineError> {
         self.applied = applied;
         self.apply(disk, std::iter::empty())

@@ -9,16 +9,13 @@
 //! `yaml_events`. `entities` prepares every file of XML for its parser.
 
 pub(crate) mod csv;
-#[doc(hidden)]
 pub mod entities;
 pub mod explicit;
 pub(crate) mod json;
 pub mod notation;
 pub(crate) mod tree;
 pub(crate) mod xml;
-#[doc(hidden)]
 pub mod yaml;
-#[doc(hidden)]
 pub mod yaml_events;
 
 use std::borrow::Cow;

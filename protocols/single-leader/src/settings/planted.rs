@@ -1,7 +1,6 @@
 //! Deliberately injected bugs.
 
 /// A bug that is injected deliberately to prove that the checkers detect it. **For tests only.**
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Planted {
     /// No bug.

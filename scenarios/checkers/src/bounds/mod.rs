@@ -45,7 +45,6 @@ use crate::measures::{Access, Selection, grouped};
 
 pub use catalog::{CATALOG, Measured, all, find};
 pub use dataflow::DATAFLOW_MEASURES;
-#[doc(hidden)]
 pub use direction::Direction;
 pub use samples::*;
 pub use seen::{

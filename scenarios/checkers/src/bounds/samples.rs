@@ -423,7 +423,6 @@ impl Samples {
 
     /// Returns the value of the named measure, if the protocol has that measure. A ratio is in
     /// millionths.
-    #[doc(hidden)]
     pub fn value(&self, name: &str, history: &History) -> Option<u64> {
         let measure = self.measures.iter().find(|it| it.entry.name == name)?;
         (measure.take)(self, history)
@@ -495,7 +494,6 @@ pub(super) fn commits_per_second(history: &History) -> Option<u64> {
 }
 
 /// Returns the acknowledged operations per second, in thousandths.
-#[doc(hidden)]
 pub fn commit_rate_thousandths(history: &History) -> Option<u64> {
     let first = history.operations().next()?.invoked_at;
     let ends = history.operations().filter_map(|it| it.completed.as_ref());

@@ -112,7 +112,6 @@ impl Coverage {
     }
 
     /// Returns whether an operation that would have tested the named check did not succeed.
-    #[doc(hidden)]
     pub fn was_refused(&self, check: &str) -> bool {
         let refused_updates = self.attempted_updates - self.acknowledged_updates;
         let refused = self.attempted - self.succeeded;

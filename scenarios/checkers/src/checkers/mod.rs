@@ -105,7 +105,6 @@ mod liveness;
 mod long_lists;
 pub mod models;
 mod monotonic_reads_in_real_time;
-#[doc(hidden)]
 pub mod object_sessions;
 pub mod ownership;
 mod per_session;

@@ -101,7 +101,6 @@ impl Verdict {
 
 impl Witness {
     /// Creates a witness, taking its trace events from the given operations.
-    #[doc(hidden)]
     pub fn new(
         history: &History,
         operations: Vec<OperationId>,

@@ -33,7 +33,6 @@ pub mod sketch;
 mod tests;
 mod value;
 
-#[doc(hidden)]
 pub use labels::Labels;
 pub use operation::{
     Completed, Completion, Function, Invocation, Operation, OperationId, ProcessId, Reason,
@@ -222,13 +221,11 @@ impl History {
     }
 
     /// Sets the labels with which witnesses name the replicas.
-    #[doc(hidden)]
     pub fn set_labels(&mut self, labels: &Labels) {
         self.labels.clone_from(labels);
     }
 
     /// Makes checkers skip formatting the operations in stories. Use it if no story will be shown.
-    #[doc(hidden)]
     pub fn omit_stories(&mut self) {
         self.omits_stories = true;
     }
@@ -252,7 +249,6 @@ impl History {
 
     /// Returns the history of only those keys that `is_kept` accepts. The other operations become
     /// failed reads, so that every operation keeps its ID.
-    #[doc(hidden)]
     pub fn of_keys(&self, is_kept: &dyn Fn(&str) -> bool) -> Cow<'_, Self> {
         let keys = (0..self.key_count()).map(|index| self.key_name(KeyId(index as u32)));
         let kept = Vec::from_iter(keys.map(|key| is_kept(key)));

@@ -21,7 +21,6 @@
 
 mod availability;
 mod divergence;
-#[doc(hidden)]
 pub mod intervals;
 mod loss;
 mod percentiles;

@@ -40,7 +40,6 @@ const PROGRESS: &[&str] = &[
 #[non_exhaustive]
 pub struct Effects {
     /// The lesson's subject before and after, even if it is the same. No other row repeats it.
-    #[doc(hidden)]
     pub subject: Vec<PairView>,
     /// What differs, most important first. If there is both a gain and a cost, the first two rows
     /// are one of each.
@@ -248,7 +247,6 @@ impl Effects {
     }
 
     /// Iterates over the rows that differ, starting with those of the subject.
-    #[doc(hidden)]
     pub fn differences(&self) -> impl Iterator<Item = &PairView> {
         let subject = self.subject.iter().filter(|it| it.trend != Trend::Same);
         subject.chain(&self.rows)

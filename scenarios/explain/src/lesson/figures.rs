@@ -44,7 +44,6 @@ const NAMED_MAX: usize = 3;
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
     /// The subject of the lesson. It is empty unless the caller sets it.
-    #[doc(hidden)]
     pub subject: SubjectReadings,
     pub(super) digest: u64,
     pub(super) duration: Span,
@@ -171,7 +170,6 @@ impl Figures {
     }
 
     /// Like [`of`](Self::of) for `original`, with the lesson's `subject` in a run of `changed`.
-    #[doc(hidden)]
     pub fn with_subject(
         finished: &Session,
         subject: &[String],

@@ -26,21 +26,15 @@ mod story;
 mod subject;
 mod topic;
 
-#[doc(hidden)]
 pub use chronicle::chronicle;
 pub use effects::Effects;
-#[doc(hidden)]
 pub use evidence::{FigureGroup, QuotedFigure};
 pub use figures::Figures;
-#[doc(hidden)]
 pub use seedbed_model::file::{Choice, Presentation};
 
-#[doc(hidden)]
 pub use people::People;
-#[doc(hidden)]
 pub use playground::playground_of;
 pub use script::{Scene, Script, anchors};
 pub use story::{Story, explain_symptom};
-#[doc(hidden)]
 pub use subject::SubjectReadings;
 pub use topic::{Topic, explain_setting};

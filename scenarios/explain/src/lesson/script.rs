@@ -34,10 +34,8 @@ pub struct Script {
     /// The answer to the question.
     pub answer: String,
     /// The measures that the answer quotes.
-    #[doc(hidden)]
     pub figures: Vec<FigureGroup>,
     /// The place of the answer, unless the lesson has no moments.
-    #[doc(hidden)]
     pub answer_stop: Option<StopView>,
 }
 
@@ -57,7 +55,6 @@ pub struct Scene {
     /// about a note or a message has none.
     pub focus: Option<Arc<AnomalyView>>,
     /// The note, the statement or the reason for a halt that the moment is about, with which a chart labels that time.
-    #[doc(hidden)]
     pub note: Option<String>,
 }
 

@@ -41,7 +41,6 @@ impl Story {
     }
 
     /// Like [`of`](Self::of), for a run whose bounds are not requirements.
-    #[doc(hidden)]
     pub fn without_bounds(finished: &Session) -> Self {
         let mut symptoms = finished.symptoms();
         symptoms.retain(|symptom| symptom.kind != IncidentKind::MissedBound);

@@ -50,10 +50,8 @@ pub struct Topic {
     /// The first node of the component that is open at the start, if the system has components.
     pub component: Option<usize>,
     /// The written lesson.
-    #[doc(hidden)]
     pub lesson: Presentation,
     /// Whether the panels have a table that stands for the values picture.
-    #[doc(hidden)]
     pub has_table: bool,
 }
 
@@ -63,7 +61,6 @@ impl Topic {
         Self::with_lesson(&file.scenario, file.presentation())
     }
 
-    #[doc(hidden)]
     pub fn with_lesson(scenario: &Scenario, lesson: Presentation) -> Self {
         let question = lesson.question.clone();
         let (usual, descriptor) = (scenario.main_picture(), scenario.descriptor());
@@ -110,7 +107,6 @@ const SETTING_COLUMNS: usize = 80;
 ///
 /// # Errors
 /// Returns an error if the scenario has no such setting.
-#[doc(hidden)]
 pub fn explain_setting(variant: &Variant, path: &str) -> Result<String, String> {
     let settings = edit::options(variant.protocols(), variant.text());
     let setting = settings.iter().find(|setting| setting.path == path);

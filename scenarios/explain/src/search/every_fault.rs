@@ -97,7 +97,6 @@ impl<'a> EveryFault<'a> {
     }
 
     /// Plants a value of the protocol's `Planted` type.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_bug(self, planted: &'a (dyn Any + Sync)) -> Self {
         Self { planted, ..self }

@@ -123,7 +123,6 @@ impl Hunt {
     }
 
     /// Like [`run`](Self::run), with a value of the protocol's `Planted` type.
-    #[doc(hidden)]
     pub fn run_with_bug(&self, seed: u64, planted: &dyn Any) -> (SeedResult, Option<Finding>) {
         let hunted = self.hunted(seed, planted);
         let (mut report, history) = (hunted.session.outcome(), hunted.session.history());

@@ -63,7 +63,6 @@ pub use counts::{Counter, Counts};
 pub use effects::EffectTally;
 pub use header::{Header, SCHEMA};
 pub(crate) use hunt::INCOMPLETE;
-#[doc(hidden)]
 pub use hunt::option_name;
 pub use hunt::{HuntCoverage, HuntScope};
 pub use line::{FailoverMeasure, Gap, LagMeasure, LatencyMeasure, Line, Measures, Outcome};

@@ -14,7 +14,6 @@ pub struct Clock {
 }
 
 impl Clock {
-    #[doc(hidden)]
     pub fn new(duration: Span) -> Self {
         let interval = ticks::step(duration.as_nanos().div_ceil(INTERVALS_MAX));
         Self {

@@ -192,7 +192,6 @@ pub trait Cluster: Send + Sync {
 
 impl dyn Cluster + '_ {
     /// Returns whether a node is running and accepts writes.
-    #[doc(hidden)]
     pub fn takes_writes(&self, node: NodeId) -> bool {
         self.process(node)
             .is_some_and(|it| it.status().role.takes_writes())
@@ -200,7 +199,6 @@ impl dyn Cluster + '_ {
 
     /// Reads keys from a copy of a replica. Returns `None` if the replica is down or its disk
     /// fails.
-    #[doc(hidden)]
     pub fn read_values(&self, node: NodeId, keys: &[Bytes]) -> Option<Vec<StoredValue>> {
         let (mut process, mut disk) = self.copy_node(node)?;
         keys.iter()

@@ -98,10 +98,8 @@ pub enum StoreAccess {
 /// The events of one step.
 pub struct Step<'a, P: Process> {
     /// The events, in order.
-    #[doc(hidden)]
     pub events: &'a [Observed<P>],
     /// The nodes at which something happened.
-    #[doc(hidden)]
     pub nodes: &'a [NodeId],
 }
 

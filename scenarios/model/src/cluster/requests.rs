@@ -41,17 +41,12 @@ pub struct Invoked {
 
 /// The outcome of a [`Call`].
 pub struct Answer {
-    #[doc(hidden)]
     pub request: RequestId,
-    #[doc(hidden)]
     pub outcome: Outcome<Response>,
     /// A more exact reason for a failure than the outcome has.
-    #[doc(hidden)]
     pub failure_reason: Option<&'static str>,
-    #[doc(hidden)]
     pub at: Instant,
     /// The event that records the reply.
-    #[doc(hidden)]
     pub by: EventId,
 }
 

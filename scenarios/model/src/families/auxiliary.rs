@@ -43,13 +43,11 @@ impl ServiceKind {
     }
 
     /// Returns whether the service keeps copies of the replicas' values.
-    #[doc(hidden)]
     pub const fn stores_values(&self) -> bool {
         matches!(self, Self::OutsideStore { .. })
     }
 
     /// Returns whether the service refuses messages with an older fencing token.
-    #[doc(hidden)]
     pub const fn checks_tokens(&self) -> bool {
         matches!(self, Self::OutsideStore { fencing: true })
     }

@@ -141,30 +141,21 @@ pub struct FinishedRun<'a> {
 
 /// A violated check, with the trace of its run.
 pub struct Violation<'a> {
-    #[doc(hidden)]
     pub scenario: &'a Scenario,
-    #[doc(hidden)]
     pub check: &'a str,
     /// The last operation of the witness.
-    #[doc(hidden)]
     pub operation: Option<&'a Operation>,
     /// The time of the witness.
-    #[doc(hidden)]
     pub at: Instant,
     /// The notes that are [evidence](crate::cluster::Hosted::is_evidence), in order.
-    #[doc(hidden)]
     pub notes: Vec<(TraceEvent, &'a dyn Any)>,
     /// See [`Judged::clues`].
-    #[doc(hidden)]
     pub clues: Option<&'a dyn Any>,
     /// The times at which faults were lifted.
-    #[doc(hidden)]
     pub fault_ends: Vec<Instant>,
     /// Returns an event, or `None` after the end of the trace.
-    #[doc(hidden)]
     pub event: &'a dyn Fn(EventId) -> Option<TraceEvent>,
     /// Formats a time as explanations do.
-    #[doc(hidden)]
     pub time: fn(Instant) -> Text,
 }
 

@@ -57,7 +57,6 @@ mod wiring;
 pub mod words;
 
 mod logged;
-#[doc(hidden)]
 pub use logged::logged_writes;
 
 use seedbed_checkers::history::History;
@@ -416,12 +415,10 @@ impl Protocol {
 }
 
 impl Scenario {
-    #[doc(hidden)]
     pub fn family(&self) -> &dyn Family {
         self.cluster.protocol.family()
     }
 
-    #[doc(hidden)]
     pub fn descriptor(&self) -> Descriptor {
         self.family().descriptor()
     }

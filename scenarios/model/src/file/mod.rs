@@ -110,13 +110,11 @@ pub mod write;
 mod tests;
 
 pub use crate::families::starters::{server_starter_names, starter, starter_names};
-#[doc(hidden)]
 pub use claims::{Choice, Claim, Limit, Test};
 pub use diagnostic::{DIAGNOSTICS_MAX, Diagnostic, ScenarioErrors};
 pub(crate) use distribution::distribution;
 pub use distribution::distribution_of;
 pub use model::Scenario;
-#[doc(hidden)]
 pub use moments::{EVENTS as MOMENT_EVENTS, Figure, Moment};
 pub use near::alternatives;
 pub use near::nearest;

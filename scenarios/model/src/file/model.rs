@@ -110,7 +110,6 @@ impl Scenario {
     }
 
     /// Creates an empty scenario for `cluster` that lasts a century.
-    #[doc(hidden)]
     pub fn plain(cluster: Cluster) -> Self {
         let at_once = Distribution::fixed(Span::ZERO).expect("no time at all");
         Self {
@@ -323,7 +322,6 @@ pub struct Replica {
 
 impl Replica {
     /// Returns a replica with the default settings.
-    #[doc(hidden)]
     pub fn standard() -> Self {
         Self {
             name: String::new(),

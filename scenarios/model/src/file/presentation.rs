@@ -94,7 +94,6 @@ pub(super) fn keys() -> Form<'static, Vec<String>> {
 
 impl Scenario {
     /// Returns the picture that suits the first measure that the scenario bounds, or else its family.
-    #[doc(hidden)]
     pub fn main_picture(&self) -> MainPicture {
         let mut bounds = self.bounds.iter().filter(|it| it.measure != "restarts");
         let of_measure = bounds.next().and_then(|it| self.picture_of(it));
@@ -113,7 +112,6 @@ impl Scenario {
 
     /// Returns the positions of the replicas whose measures the scenario bounds, or else of the
     /// first replica that has a fault.
-    #[doc(hidden)]
     pub fn main_replicas(&self) -> Vec<usize> {
         let mut replicas = Vec::new();
         for bound in &self.bounds {

@@ -122,7 +122,6 @@ impl Protocols {
     }
 
     /// Returns the same protocols, with `codecs` if they had none.
-    #[doc(hidden)]
     pub fn or_codecs(self, codecs: Option<&'static Codecs>) -> Self {
         let codecs = self.codecs.or(codecs);
         Self { codecs, ..self }

@@ -66,13 +66,11 @@ impl<'a> Table<'a> {
     }
 
     /// Returns the location of the table's header.
-    #[doc(hidden)]
     pub fn span(&self) -> Range<usize> {
         self.span.clone()
     }
 
     /// Reports an error that concerns the whole table.
-    #[doc(hidden)]
     pub fn report(&self, describe: impl FnOnce(Problem) -> Problem, message: &str) {
         self.problems
             .report(|| describe(Problem::new(self.span(), message)));
@@ -84,7 +82,6 @@ impl<'a> Table<'a> {
     }
 
     /// Returns a field, if it is present.
-    #[doc(hidden)]
     pub fn optional(&self, field: &'static str) -> Option<Value<'a>> {
         if !self.asked.borrow().contains(&field) {
             self.asked.borrow_mut().push(field);
@@ -111,13 +108,11 @@ impl<'a> Table<'a> {
     }
 
     /// Returns whether a field is present. This does not mark the field as requested.
-    #[doc(hidden)]
     pub fn has(&self, field: &str) -> bool {
         self.fields.contains_key(field)
     }
 
     /// Returns a required field. `shape` describes its expected value.
-    #[doc(hidden)]
     pub fn required(&self, field: &'static str, shape: &str) -> Option<Value<'a>> {
         self.required_as(field, || format!("`{field}`, {shape}"))
     }
@@ -139,7 +134,6 @@ impl<'a> Table<'a> {
     }
 
     /// Reads a required keyword and returns its value in `catalog`.
-    #[doc(hidden)]
     pub fn word<T: Copy>(&self, field: &'static str, catalog: &[(&'static str, T)]) -> Option<T> {
         let words = Vec::from_iter(catalog.iter().map(|it| it.0));
         self.required_word(field, &words)?.one_of(catalog)
@@ -179,7 +173,6 @@ impl<'a> Table<'a> {
     }
 
     /// Reads a field with `read`, or returns `default` if the field is absent or invalid.
-    #[doc(hidden)]
     pub fn or<T>(
         &self,
         field: &'static str,
@@ -191,7 +184,6 @@ impl<'a> Table<'a> {
     }
 
     /// Returns the tables of the array `[[field]]`. The result is empty if the array is absent.
-    #[doc(hidden)]
     pub fn tables(
         &self,
         field: &'static str,
@@ -238,7 +230,6 @@ impl<'a> Table<'a> {
     }
 
     /// Declares that all valid fields have been requested, so that any other field is an error.
-    #[doc(hidden)]
     pub fn finish(&self) {
         self.is_finished.set(true);
     }
@@ -335,7 +326,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reports an invalid value. The error text is the field's name followed by `message`.
-    #[doc(hidden)]
     pub fn wrong(&self, message: &str, describe: impl FnOnce(Problem) -> Problem) {
         self.problems.report(|| {
             let message = format!("`{}` {message}", self.field);
@@ -375,7 +365,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reports that the value has the wrong type.
-    #[doc(hidden)]
     pub fn wrong_type(&self, expected: &str) {
         let found = describe(self.value.get_ref());
         self.wrong(&format!("is {found}"), |problem| problem.expected(expected));
@@ -385,7 +374,6 @@ impl<'a> Value<'a> {
         self.value.get_ref().is_table()
     }
 
-    #[doc(hidden)]
     pub fn is_text(&self) -> bool {
         self.value.get_ref().is_str()
     }
@@ -399,7 +387,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reads a string of at most `bytes_max` bytes.
-    #[doc(hidden)]
     pub fn text(&self, bytes_max: usize) -> Option<&'a str> {
         let Some(text) = self.value.get_ref().as_str() else {
             self.wrong_type("a quoted string");
@@ -435,7 +422,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reads a name by which other parts of the file can refer to an item.
-    #[doc(hidden)]
     pub fn name(&self) -> Option<&'a str> {
         const NAME_BYTES_MAX: usize = 64;
         let name = self.text(NAME_BYTES_MAX)?;
@@ -450,7 +436,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reads `true` or `false`.
-    #[doc(hidden)]
     pub fn boolean(&self) -> Option<bool> {
         let DeValue::Boolean(value) = self.value.get_ref() else {
             self.wrong_type("`true` or `false`");
@@ -460,7 +445,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reads an integer within `range`.
-    #[doc(hidden)]
     pub fn integer(&self, range: RangeInclusive<u64>) -> Option<u64> {
         let signed = i128::from(*range.start())..=i128::from(*range.end());
         let integer = self.signed(&signed)?;
@@ -468,7 +452,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reads an unsigned 32-bit integer within `range`.
-    #[doc(hidden)]
     pub fn small(&self, range: RangeInclusive<u32>) -> Option<u32> {
         let integer = self.integer(u64::from(*range.start())..=u64::from(*range.end()))?;
         Some(u32::try_from(integer).expect("the range is one of u32"))
@@ -495,7 +478,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reads an integer or a floating-point number.
-    #[doc(hidden)]
     pub fn number(&self) -> Option<f64> {
         let text = match self.value.get_ref() {
             DeValue::Float(float) => float.as_str(),
@@ -592,7 +574,6 @@ impl<'a> Value<'a> {
     }
 
     /// Reads an array of at most `count_max` values.
-    #[doc(hidden)]
     pub fn items(&self, of: &str, count_max: usize) -> Option<Vec<Value<'a>>> {
         let Some(array) = self.value.get_ref().as_array() else {
             self.wrong_type(&format!("an array of {of}"));

@@ -27,7 +27,6 @@ mod show;
 pub mod simulate;
 #[cfg(test)]
 mod tests;
-#[doc(hidden)]
 pub mod view;
 
 use std::ops::ControlFlow;

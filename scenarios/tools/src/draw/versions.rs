@@ -51,7 +51,6 @@ pub fn picture(history: &History, key: &str, title: &str) -> Option<Picture> {
 }
 
 /// Returns the graph that [`picture`] draws. It is public for the integration tests.
-#[doc(hidden)]
 pub fn graph_of(history: &History, key: &str) -> GraphView {
     bare_graph(&writes_in_history(history, key, Place(0)))
 }

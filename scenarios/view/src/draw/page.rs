@@ -26,7 +26,6 @@ const PAPER_RADIUS: f64 = 8.0;
 
 impl Picture {
     /// Creates a picture from the contents of a canvas.
-    #[doc(hidden)]
     pub fn new(title: &str, description: String, height: f64, canvas: Canvas) -> Self {
         Self {
             title: title.to_owned(),

@@ -24,7 +24,6 @@ pub struct ClusterView {
 
 impl ClusterView {
     /// Adds a link from each client if the only other node is one replica, which gets every request.
-    #[doc(hidden)]
     pub fn link_clients_to_lone_replica(&mut self, nodes: &[NodeView]) {
         if let [replica, others @ ..] = nodes
             && others.iter().all(|node| node.role == NodeRole::Client)

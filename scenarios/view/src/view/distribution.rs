@@ -59,7 +59,6 @@ impl Distribution {
     }
 
     /// Returns the number of durations.
-    #[doc(hidden)]
     pub fn total(&self) -> u64 {
         self.counts.iter().map(|it| it.1).sum()
     }

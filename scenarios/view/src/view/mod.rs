@@ -3,20 +3,17 @@
 
 pub mod bars;
 mod boxes;
-#[doc(hidden)]
 pub mod chronicle;
 mod cluster;
 mod columns;
 mod comparison;
 mod diagram;
 pub(crate) mod distribution;
-#[doc(hidden)]
 pub mod drawings;
 mod graph;
 mod incidents;
 mod leaders;
 mod lesson;
-#[doc(hidden)]
 pub mod marks;
 mod protocol_section;
 mod roles;
@@ -29,7 +26,6 @@ mod sweep;
 mod table;
 mod table_layout;
 pub mod ticks;
-#[doc(hidden)]
 pub mod values;
 
 use std::sync::Arc;

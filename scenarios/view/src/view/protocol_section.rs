@@ -34,7 +34,6 @@ pub struct ProtocolSection {
     /// Whether reports include the section.
     pub is_reported: bool,
     /// The picture that a lesson shows instead of the contents.
-    #[doc(hidden)]
     pub drawing: Option<Drawing>,
 }
 

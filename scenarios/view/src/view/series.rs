@@ -53,7 +53,6 @@ pub struct Series {
     /// The name.
     pub name: String,
     /// The name in plain words, for a lesson.
-    #[doc(hidden)]
     #[serde(skip)]
     pub caption: String,
     /// The tone, which determines the colour in the lab.
@@ -133,19 +132,16 @@ impl SeriesView {
     }
 
     /// Returns each series with its plot.
-    #[doc(hidden)]
     pub fn all_series(&self) -> impl Iterator<Item = (&Plot, &Series)> {
         (self.plots.iter()).flat_map(|plot| plot.series.iter().map(move |it| (plot, it)))
     }
 
     /// Returns the length of the time axis.
-    #[doc(hidden)]
     pub fn length_ns(&self) -> u64 {
         self.interval_ns.saturating_mul(self.interval_count as u64)
     }
 
     /// Converts a number of events in one interval to a rate per second.
-    #[doc(hidden)]
     pub fn rate(&self, count: u64) -> f64 {
         count as f64 * 1e9 / self.interval_ns as f64
     }
@@ -175,7 +171,6 @@ impl Plot {
     }
 
     /// Returns the highest value of all series.
-    #[doc(hidden)]
     pub fn peak(&self) -> u64 {
         let peaks = self.series.iter().filter_map(Series::peak);
         peaks.max().unwrap_or(0)
@@ -195,7 +190,6 @@ impl Series {
     }
 
     /// Sets the name that a lesson shows.
-    #[doc(hidden)]
     pub fn with_caption(self, caption: impl Into<String>) -> Self {
         let caption = caption.into();
         Self { caption, ..self }

@@ -227,7 +227,6 @@ fn picture_lines(sections: &[ProtocolSection], picture: MainPicture) -> Option<u
 
 impl Host {
     /// Replaces the lesson of the newly opened run.
-    #[doc(hidden)]
     pub fn set_lesson(&mut self, lesson: Presentation) {
         if let Some(lab) = &mut self.model.lab {
             lab.lesson.topic = Topic::with_lesson(lab.branches.all[0].variant.scenario(), lesson);
@@ -240,7 +239,6 @@ impl Host {
     ///
     /// # Errors
     /// Returns the reason why the written lesson is not shown.
-    #[doc(hidden)]
     pub fn lesson_length(&self) -> Result<usize, String> {
         let script = self
             .model
@@ -254,7 +252,6 @@ impl Host {
     ///
     /// # Errors
     /// Returns an error if there is no such moment.
-    #[doc(hidden)]
     pub fn show_moment(&mut self, number: Option<usize>) -> Result<(), String> {
         self.seek(Goal::End);
         let count = self.model.lab.as_ref().map_or(0, Lab::moment_count);

@@ -57,12 +57,10 @@ pub struct Host {
     /// The state that the screen shows.
     pub model: Model,
     /// The shell command that starts the program.
-    #[doc(hidden)]
     pub program: String,
     /// Whether a run opens with the panels instead of its lesson.
     pub opens_panels: bool,
     /// Whether a lesson plays up to its next moment. If so, the driver must send ticks.
-    #[doc(hidden)]
     pub plays_moments: bool,
     platform: Box<dyn Platform>,
     opener: Opener,
@@ -80,10 +78,8 @@ pub struct Host {
     /// The last request for a scenario whose nodes the platform lacks.
     pub(crate) handover: Option<Handover>,
     /// The entry of the catalog that the user chose, if it is a command and not a scenario.
-    #[doc(hidden)]
     pub chosen_command: Option<String>,
     /// The names of the catalog's lessons whose answers have been shown, in that order.
-    #[doc(hidden)]
     pub finished_lessons: Vec<String>,
 }
 

@@ -130,7 +130,6 @@ impl Catalog {
     }
 
     /// Selects the scenario with this name, if it is shown.
-    #[doc(hidden)]
     pub fn select(&mut self, name: &str) {
         let is_named = |line: &Option<&Entry>| line.is_some_and(|entry| entry.name == name);
         self.selected = self

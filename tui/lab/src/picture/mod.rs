@@ -9,7 +9,6 @@ mod cells;
 #[cfg(all(feature = "png", not(target_family = "wasm")))]
 mod png;
 #[cfg(all(feature = "png", not(target_family = "wasm")))]
-#[doc(hidden)]
 pub mod raster;
 mod shapes;
 mod svg;

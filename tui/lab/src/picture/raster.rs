@@ -7,6 +7,7 @@ use zeno::{Command, Mask, PathBuilder, Style, Transform};
 
 /// An image on which paths are painted.
 pub struct Pixels {
+    /// The width in pixels.
     pub width: usize,
     height: usize,
     /// The number of pixels per unit of path coordinates.
@@ -61,6 +62,7 @@ impl Pixels {
         }
     }
 
+    /// Encodes the image as PNG.
     pub fn to_png(&self) -> Vec<u8> {
         let colours: Vec<_> = self.colours.iter().copied().map(unpremultiplied).collect();
         encode(colours.as_flattened(), self.width, PixelFormat::Rgba)
@@ -148,9 +150,13 @@ pub fn font(bytes: &'static [u8]) -> Face<'static> {
 /// An outline builder that adds a glyph to a path, with the glyph's origin at `(x, y)`. A font's y
 /// axis points up, whereas a picture's points down.
 pub struct Outline<'a> {
+    /// The path that receives the outline.
     pub path: &'a mut Vec<Command>,
+    /// The horizontal position of the origin.
     pub x: f32,
+    /// The vertical position of the origin.
     pub y: f32,
+    /// The size of one of the font's units.
     pub scale: f32,
 }
 

@@ -444,7 +444,6 @@ impl ReplicatedLog {
     }
 
     /// Returns all entries after `after`, durable or not, if they are in memory.
-    #[doc(hidden)]
     pub fn tail(&self, after: LogIndex) -> Option<impl Iterator<Item = &Entry>> {
         self.is_recent(after).then(|| self.recent.tail(after))
     }

@@ -12,7 +12,6 @@ use seedbed_storage::{Change, EngineError};
 impl State {
     /// Returns the value that an engine key will have once the whole log is applied, and an index
     /// from which on it has that value.
-    #[doc(hidden)]
     pub fn latest(
         &mut self,
         disk: &mut dyn Disk,

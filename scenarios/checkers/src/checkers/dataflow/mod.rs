@@ -49,7 +49,6 @@ use super::{
 use crate::history::{Completion, History, Operation, OperationId};
 
 /// The start of the keys whose values are times of progress, and not stored data.
-#[doc(hidden)]
 pub const PROGRESS_PREFIX: &str = "progress/";
 
 /// The name of the check for fields that are lost or misread.

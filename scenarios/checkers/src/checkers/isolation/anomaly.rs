@@ -254,7 +254,6 @@ impl IsolationAnomaly {
     }
 
     /// Returns the common name in a [`title`](Self::title), such as `Write skew`, to begin a sentence.
-    #[doc(hidden)]
     pub fn common_name(title: &str) -> String {
         let name = match title.split_once(" (") {
             Some((name @ "long-fork", _)) => name,

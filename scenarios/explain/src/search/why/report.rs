@@ -64,7 +64,6 @@ pub fn explain(
 
 /// Like [`explain`], with the `text` of the scenario's file. A cure then also changes the places
 /// where that text overrides a setting.
-#[doc(hidden)]
 pub fn explain_file(
     report: &mut Report,
     scenario: &Scenario,

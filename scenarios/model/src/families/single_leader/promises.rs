@@ -115,13 +115,11 @@ fn arbiter_on_both_sides(scenario: &Scenario) -> Option<String> {
 
 impl Scenario {
     /// Returns whether the replicas elect their leader.
-    #[doc(hidden)]
     pub fn elects(&self) -> bool {
         self.descriptor().elects
     }
 
     /// Returns whether the cluster has one leader, and every read is meant for it.
-    #[doc(hidden)]
     pub fn reads_only_at_leader(&self) -> bool {
         super::settings_of(&self.cluster.protocol).is_some()
             && first_direct_read(self).is_none()
@@ -130,7 +128,6 @@ impl Scenario {
     }
 
     /// Returns the replica whose machine an arbiter shares, if it shares one.
-    #[doc(hidden)]
     pub fn host_of(&self, arbiter: NodeId) -> Option<NodeId> {
         let appoints = |id: &NodeId| self.service(*id).is_some_and(|it| it.kind.appoints());
         let rank = self

@@ -87,7 +87,6 @@ impl Scenario {
     }
 
     /// Returns the configuration that is in effect after the first `count` changes.
-    #[doc(hidden)]
     pub fn configuration_after(&self, count: usize) -> &Self {
         self.changes[..count]
             .iter()

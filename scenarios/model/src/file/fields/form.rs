@@ -62,7 +62,6 @@ impl<'a, T: 'a> Form<'a, T> {
     }
 
     /// Formats a value in TOML, or returns `None` if a file leaves it out.
-    #[doc(hidden)]
     pub fn write(&self, value: &T) -> Option<String> {
         (self.writer)(value)
     }

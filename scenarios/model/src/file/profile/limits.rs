@@ -59,7 +59,6 @@ impl Scenario {
 
     /// Returns the reason why a check has no verdict. A check includes its variants, such as
     /// `durability-throughout`.
-    #[doc(hidden)]
     pub fn why_withheld(&self, check: &str) -> Option<&str> {
         let covers = |name: &str| {
             name == "all"
@@ -84,7 +83,6 @@ impl Scenario {
     }
 
     /// Returns the reason why a measure has no value.
-    #[doc(hidden)]
     pub fn why_unmeasured(&self, measure: &str) -> Option<&str> {
         let check = MEASURES
             .iter()

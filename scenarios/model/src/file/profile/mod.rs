@@ -40,9 +40,7 @@ const ENTRIES_MAX: usize = 10_000;
 
 /// The real system that a file describes.
 pub struct System {
-    #[doc(hidden)]
     pub config: Config,
-    #[doc(hidden)]
     pub expansion: Expansion,
 }
 
@@ -69,7 +67,6 @@ pub(super) fn profile_fields(pass: &mut Pass<'_>) {
 
 impl System {
     /// Returns the system of a valid file, if it has one.
-    #[doc(hidden)]
     pub fn of(protocols: &Protocols, text: &str) -> Option<Self> {
         Self::read(
             DeTable::parse(text).ok()?.get_ref(),

@@ -80,14 +80,12 @@ fn typed(text: &str) -> Value {
 
 impl System {
     /// Returns the given value of a setting, or else its default in this cluster.
-    #[doc(hidden)]
     pub fn value(&self, setting: Setting<'_>) -> String {
         let default = self.expansion.defaults.get(setting.name).cloned();
         default.unwrap_or_else(|| self.config.value(setting))
     }
 
     /// Returns the settings by treatment. Only translated settings and defaults have values.
-    #[doc(hidden)]
     pub fn listing(&self) -> Vec<(&'static str, Vec<String>)> {
         let (entries, not_modelled) = (self.config.entries(), &self.expansion.not_modelled);
         let values = |is_given| {

@@ -149,7 +149,6 @@ impl Settings {
     }
 
     /// Like [`find`](Self::find), but also accepts a whole table in an array, such as `fault.2`.
-    #[doc(hidden)]
     pub fn find_field_or_table(&self, given: &str) -> Result<Place, Unknown> {
         let keys = Key::parse(given)
             .ok()

@@ -37,7 +37,6 @@ impl Table {
     }
 
     /// Creates a table with the header `[[name]]`.
-    #[doc(hidden)]
     pub fn item(name: &str) -> Self {
         Self {
             header: format!("[[{name}]]\n"),
@@ -46,7 +45,6 @@ impl Table {
     }
 
     /// Adds a field whose value is already formatted as TOML.
-    #[doc(hidden)]
     pub fn plain(&mut self, field: &str, value: impl Display) {
         writeln!(self.lines, "{field} = {value}").expect("a string takes all");
     }
@@ -70,7 +68,6 @@ impl Table {
     }
 
     /// Adds a string field.
-    #[doc(hidden)]
     pub fn text(&mut self, field: &str, text: &str) {
         self.plain(field, quoted(text));
     }
@@ -82,7 +79,6 @@ impl Table {
 
     /// Appends the table to the file. A blank line is inserted first, unless the table's comment
     /// has just been written.
-    #[doc(hidden)]
     pub fn push_to(self, out: &mut String) {
         let last = out.lines().next_back();
         let has_its_comment = !self.header.is_empty() && last.is_some_and(|it| it.starts_with('#'));
