@@ -1,6 +1,6 @@
 //! A table that compares one scenario across all kinds of replication log.
 
-use seedbed_checkers::measures::grouped;
+use seedbed_text::words::grouped;
 use seedbed_model::file;
 use seedbed_report::Number;
 use seedbed_session::{self as session, Keep};

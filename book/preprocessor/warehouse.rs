@@ -134,7 +134,7 @@ fn encoding_sizes(database: &mut Database<'_>) -> anyhow::Result<String> {
         text += &format!("\n| `{name}` |");
         for &encoding in Encoding::ALL {
             let size = encoding.size_bytes(&values);
-            let size = size.map_or("–".to_owned(), |it| render::grouped(it as u64));
+            let size = size.map_or("–".to_owned(), |it| seedbed_text::words::grouped(it as u64));
             let mark = if encoding == best { "**" } else { "" };
             text += &format!(" {mark}{size}{mark} |");
         }

@@ -194,7 +194,7 @@ fn a_comparison_reads_well_in_80_columns() {
 #[test]
 fn a_picture_is_well_formed_and_tells_itself_in_words() {
     let comparison = compared(&["acknowledgement=asynchronous,majority"], enough_seeds());
-    let svg = comparison.to_svg(seedbed_tools::draw::Theme::Auto);
+    let svg = comparison.to_svg(seedbed_view::draw::Theme::Auto);
     let document = roxmltree::Document::parse(&svg).expect("an SVG document");
     let text_of = |tag| {
         let found = document.descendants().find(|it| it.has_tag_name(tag));

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
+use seedbed_model::cluster::Hosted;
 use seedbed_base::inspect::{Inspect, Rest, Status};
 use seedbed_base::kv;
 use seedbed_explain::search::shrink::{Lab, OneByOne, shrink};
@@ -12,7 +13,6 @@ use seedbed_explain::sweep::{self, EffectTally, Header, Repeat, Seeds, Tally, Un
 use seedbed_model::families::ExternalProtocol;
 use seedbed_model::file::{self, Scenario};
 use seedbed_search::*;
-use seedbed_session::host::Hosted;
 use seedbed_session::{self as session, Keep, Session, determinism};
 
 /// A state machine from a library, which is not `Clone`.

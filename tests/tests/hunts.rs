@@ -3,8 +3,9 @@
 use std::fs;
 use std::ops::Range;
 
+use seedbed_search::Hazard;
 use seedbed_explain::search::every_fault::{EveryFault, Searched};
-use seedbed_explain::search::hunt::{Hazard, Hunt};
+use seedbed_explain::search::hunt::Hunt;
 use seedbed_explain::search::shrink::OneByOne;
 use seedbed_explain::sweep::{Header, Seeds, Until};
 use seedbed_model::file::{self, Scenario};

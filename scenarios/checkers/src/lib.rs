@@ -2,7 +2,6 @@
 
 pub mod bounds;
 pub mod checkers;
-pub use seedbed_sim::ddmin;
 pub mod failovers;
 pub mod history;
 pub mod invariant;

@@ -4,8 +4,8 @@
 use std::borrow::Cow;
 use std::error::Error;
 
-use seedbed_model::file::diagnostic::{Origin, Problem};
-use seedbed_model::file::{self, Diagnostic};
+use seedbed_text::diagnostic::{Origin, Problem, Diagnostic};
+use seedbed_model::file;
 
 use super::{
     Answer, DiagnosisExercise, Exercise, Kind, ProgramExercise, configure, diagnose, find, predict,

@@ -1,6 +1,7 @@
 //! The result of grading one answer.
 
-use seedbed_model::file::{Diagnostic, ScenarioErrors};
+use seedbed_text::diagnostic::Diagnostic;
+use seedbed_model::file::ScenarioErrors;
 use seedbed_report::text::paragraph;
 use serde::{Deserialize, Serialize};
 

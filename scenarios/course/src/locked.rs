@@ -6,7 +6,7 @@
 
 use std::ops::Range;
 
-use seedbed_model::file::diagnostic::{Origin, Problem};
+use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_model::file::{self, Scenario, alternatives};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};

@@ -18,6 +18,4 @@ pub use encode::Encoder;
 pub use mistake::Mistake;
 pub use page::Layout;
 pub use report::{Evolution, Objection, Version};
-pub use seedbed_encoding as encoding;
-pub use seedbed_text::encoding::decode as decode_text;
 pub use sizes::Sizes;

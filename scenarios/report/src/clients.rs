@@ -1,16 +1,15 @@
 //! The part of a report that describes what clients saw: stale reads, outages and lost updates.
 
+use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::history::History;
-use seedbed_checkers::measures::{
-    Access, Availability, Selection, grouped, widest_affected, worst_outage,
-};
+use seedbed_checkers::measures::{Access, Availability, Selection, widest_affected, worst_outage};
 use seedbed_sim::Span;
 use serde::Serialize;
 
 use super::Report;
 use super::page::Page;
 use super::summary::NOTABLE_OUTAGE;
-use super::text::{CLIENT_OUTAGES, FAILOVER_OUTAGES, millis, nanos, plural};
+use super::text::{CLIENT_OUTAGES, FAILOVER_OUTAGES, millis, nanos};
 
 /// The checks that detect updates overwritten by another client, which
 /// [`Loss`](seedbed_checkers::measures::Loss) does not count.

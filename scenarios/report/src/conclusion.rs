@@ -10,14 +10,13 @@ use seedbed_checkers::bounds::Subject;
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::dataflow::RECOVERY;
 use seedbed_checkers::checkers::isolation::{IsolationAnomaly, IsolationLevel};
-use seedbed_checkers::measures::{Selection, grouped};
+use seedbed_checkers::measures::Selection;
 use seedbed_sim::Span;
-use seedbed_text::words::capital;
+use seedbed_text::words::{capital, grouped, plural};
 use seedbed_text::{Text, text};
 use seedbed_view::view::ticks;
 use serde::{Deserialize, Serialize};
 
-use super::text::plural;
 use super::{
     BoundFinding, ExpectationReport, Fit, OperationCounts, Report, VerdictReport, Violation,
 };

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use seedbed_text::words::plural;
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_ordered::SortSlice;
@@ -13,7 +14,7 @@ use seedbed_text::layout::width;
 use seedbed_text::{Part, Text};
 
 use super::page::Page;
-use super::text::{plural, shown_time};
+use super::text::shown_time;
 use super::{Diagnosis, Report, Violation};
 
 /// The number of events in an example. A script may have a few more, if that shows all of it.

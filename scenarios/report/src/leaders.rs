@@ -1,5 +1,6 @@
 //! Reports the time that writes spent waiting at their leader, and the cost of each leader change.
 
+use seedbed_text::words::plural;
 use seedbed_checkers::failovers::{Failover, Recoverable, Vacancy};
 use seedbed_checkers::history::{Value, without_padding};
 use seedbed_checkers::measures::Percentiles;
@@ -12,7 +13,7 @@ use super::Report;
 use super::latency::micros;
 use super::page::{Column, Page, Row};
 use super::roles::{NamedRole, label_in_role, label_when_deposed};
-use super::text::{micros_in_millis, nanos, plural};
+use super::text::{micros_in_millis, nanos};
 
 /// The maximum number of parked updates that the text report lists for each failover.
 const PARKED_SHOWN: usize = 5;

@@ -7,10 +7,9 @@
 use seedbed_checkers::checkers::{CheckId, Coverage, NullRead, Support};
 use seedbed_checkers::history::History;
 use seedbed_text::Text;
-use seedbed_text::words::list;
+use seedbed_text::words::{list, plural};
 use serde::Serialize;
 
-use super::text::plural;
 use super::{CheckResult, Report, VerdictReport};
 
 /// The number of guarantees that a sentence names. More are only counted.

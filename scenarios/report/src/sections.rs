@@ -1,6 +1,7 @@
 //! Renders the sections of a protocol family in a report, without depending on any particular
 //! section.
 
+use seedbed_text::words::plural;
 use seedbed_text::layout::{pad, shorten, width};
 use seedbed_view::view::{
     FactView, GraphView, ProtocolSection, RowView, SectionKind, SectionView, SeriesView,
@@ -10,7 +11,7 @@ use serde::Serialize;
 
 use super::Report;
 use super::page::Page;
-use super::text::{COLUMNS, plural};
+use super::text::COLUMNS;
 
 impl Report {
     /// Adds the sections that are marked for inclusion in reports.

@@ -8,12 +8,12 @@ use seedbed_ordered::SortSlice;
 use seedbed_sim::{EventId, Instant};
 use seedbed_text::Text;
 use seedbed_text::layout::width;
-use seedbed_text::words::list;
+use seedbed_text::words::{list, plural};
 use serde::Serialize;
 
 use super::Report;
 use super::page::Page;
-use super::text::{nanos, plural, shown_time};
+use super::text::{nanos, shown_time};
 
 /// A line of a story, which describes one thing that happened in a run.
 #[derive(Clone, Debug, PartialEq, Serialize)]

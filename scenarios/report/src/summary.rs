@@ -4,14 +4,13 @@
 use std::collections::BTreeMap;
 
 use seedbed_checkers::history::{Function, History, Operation};
-use seedbed_checkers::measures::{Access, grouped, without_success, worst_outage};
+use seedbed_checkers::measures::{Access, without_success, worst_outage};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::Span;
-use seedbed_text::words::list;
+use seedbed_text::words::{list, grouped, plural};
 use seedbed_text::{Text, text};
 
 use super::Report;
-use super::text::plural;
 
 /// The shortest outage that the summary mentions. Shorter outages appear only in the table of
 /// measures.

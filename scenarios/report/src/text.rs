@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::bounds::{Amount, ProtocolMeasure};
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::history::without_padding;
-use seedbed_checkers::measures::grouped;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::{pad, shorten, width};
 use seedbed_text::wrap::{fill, words};
@@ -19,7 +19,6 @@ use super::{
     ChangedRun, CheckResult, Execution, Latency, Report, StorageReport, VerdictReport, Violation,
     clients, expectations, leaders, sections, short,
 };
-pub use seedbed_checkers::measures::plural;
 
 /// The default width of a report.
 pub const COLUMNS: usize = 100;

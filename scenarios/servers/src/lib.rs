@@ -13,7 +13,7 @@ use std::ffi::OsString;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-pub use seedbed_explain::search::hunt::Hazard;
+pub use seedbed_search::Hazard;
 
 use hunter::Hunter;
 

@@ -6,11 +6,10 @@ use std::sync::Arc;
 
 use seedbed_base::inspect::{Inspect, Rest};
 use seedbed_checkers::bounds::Samples;
-use seedbed_checkers::checkers::{CheckId, FinalState, News, Verdict, Witness};
+use seedbed_checkers::checkers::{CheckId, FinalState, News, Verdict, Witness, Support};
 use seedbed_checkers::history::OperationId;
 use seedbed_checkers::measures::{Divergence, Loss, StaleReads, Typing};
 use seedbed_model::cluster::{Cluster, ClusterSpec, Details, NoteMark, RepairNote, StepLog};
-use seedbed_model::families::checks::Support;
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_report::BoundFinding;
 use seedbed_sim::{

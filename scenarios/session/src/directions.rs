@@ -1,7 +1,7 @@
 //! The names and the values of measures, as a reader sees them.
 
+use seedbed_text::words::grouped;
 use seedbed_checkers::bounds::{Bound, Direction, MeasureEntry, Subject, Unit, decimal};
-use seedbed_checkers::measures::grouped;
 use seedbed_sim::Span;
 use seedbed_view::view::{bytes, ticks};
 

@@ -12,12 +12,13 @@ mod growth;
 mod outages;
 mod steady;
 
+use seedbed_text::words::plural;
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::{
     self, Judgement, Question, Terms, Verdict, Witness, object_sessions,
 };
 use seedbed_checkers::history::{Function, History, Operation, OperationId};
-use seedbed_checkers::measures::{self, plural};
+use seedbed_checkers::measures;
 use seedbed_model::file::intended::Harm;
 use seedbed_model::file::model::{Scenario, Step};
 use seedbed_ordered::{SortedMap, SortedSet};

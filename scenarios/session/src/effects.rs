@@ -6,12 +6,11 @@
 
 use seedbed_model::file::model::Scenario;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_report::text::plural;
 use seedbed_sim::describe::ordinal;
 use seedbed_sim::{
     DiskFault, Effects, Fault, Impairment, Instant, LinkRule, LinkSpec, NodeId, ScheduledMessage,
 };
-use seedbed_text::words::list;
+use seedbed_text::words::{list, plural};
 use seedbed_text::{Text, text};
 
 use super::event_text;

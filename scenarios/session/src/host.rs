@@ -44,7 +44,7 @@ use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
 use super::plan::Plan;
 use super::reports::{End, common_report};
 
-pub use seedbed_model::cluster::Hosted;
+use seedbed_model::cluster::Hosted;
 
 /// A host that can run a scenario for any protocol.
 pub trait Host {

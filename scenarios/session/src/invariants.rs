@@ -103,7 +103,7 @@ impl Core {
                 check,
                 match count {
                     0 => Support::Gap("nothing happened that it looks at".to_owned()),
-                    _ => Support::Evidence(seedbed_checkers::measures::plural(count, "event")),
+                    _ => Support::Evidence(seedbed_text::words::plural(count, "event")),
                 },
             ));
         }

@@ -6,13 +6,10 @@ use std::sync::Arc;
 
 use seedbed_checkers::bounds::{self, Bound, Direction, RunSeen, Samples};
 use seedbed_checkers::checkers::interim::Losses;
-use seedbed_checkers::checkers::{
-    self, CheckId, Coverage, Disturbance, Expectation, ExpectedVerdict, FinalState, Judgement,
-    Level, Model, NullRead, Question, Setting, Terms, Verdict, judge_final,
-};
+use seedbed_checkers::checkers::{self, CheckId, Coverage, Disturbance, Expectation, ExpectedVerdict, FinalState, Judgement, Level, Model, NullRead, Question, Setting, Terms, Verdict, judge_final, Support};
 use seedbed_checkers::history::{History, OperationId};
 use seedbed_checkers::measures::{self, Divergence, Loss, Typing};
-use seedbed_model::families::checks::{FinishedRun, Judged, Support};
+use seedbed_model::families::checks::{FinishedRun, Judged};
 use seedbed_model::file::model::{Scenario, Writes};
 use seedbed_report::{BoundFinding, Excuse, Fit};
 use seedbed_sim::{Instant, Span, TraceLevel};

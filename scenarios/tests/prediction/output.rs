@@ -1,10 +1,10 @@
 //! Tests the human-readable and machine-readable output.
 
+use seedbed_view::draw::Theme;
 use seedbed_sim::Seed;
 use serde_json::Value;
 
 use super::{LNKD_DISK, LNKD_SSD, all, latencies, quorum, report};
-use seedbed_tools::draw::Theme;
 use seedbed_tools::prediction::{
     Latency, Model, Quorum, Quorums, REPLICAS_MAX, Report, SAMPLES_MAX,
 };

@@ -12,6 +12,3 @@ mod script;
 
 pub use disk::{DISK_BYTES_DEFAULT, simulated_disk};
 pub use script::{Script, advice, diagnose};
-pub use seedbed_query as query;
-pub use seedbed_sim::Disk;
-pub use seedbed_text::near;

@@ -1,5 +1,6 @@
 //! Statements together with their source text, so that errors can quote it.
 
+use seedbed_text::words::plural as counted;
 use seedbed_query::{Database, Error, Language, Limit, Report, Sink, Statement};
 use seedbed_sim::DiskError;
 use seedbed_storage::EngineError;
@@ -7,7 +8,6 @@ use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::near::{alternatives, nearest};
 
 use crate::load::in_sql;
-use crate::render::counted;
 
 /// Parsed statements from one file or argument.
 #[derive(Clone, Debug)]

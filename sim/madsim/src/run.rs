@@ -1,8 +1,9 @@
 //! Runs a scenario on this host, from start to report.
 
+use seedbed_model::cluster::Hosted;
 use seedbed_model::file::model::Scenario;
 use seedbed_report::Report;
-use seedbed_session::host::{Found, Host, Hosted, Stage, Staged, stage};
+use seedbed_session::host::{Found, Host, Stage, Staged, stage};
 use seedbed_sim::{Fault, FaultId, Instant, NodeId, RequestId, Seed, Span};
 
 use crate::{Cluster, ClusterSpec, on_fresh_thread};

@@ -2,13 +2,14 @@
 
 use std::any::Any;
 
+use seedbed_model::cluster::Hosted;
 use seedbed_base::inspect::Inspect;
 use seedbed_base::kv::Request;
 use seedbed_model::families::Protocol;
 use seedbed_model::file::Scenario;
 use seedbed_multi_leader::{Node, Planted};
 use seedbed_report::Report;
-use seedbed_session::host::{Found, Host, Hosted, Stage, Staged, stage};
+use seedbed_session::host::{Found, Host, Stage, Staged, stage};
 use seedbed_sim::{Fault, FaultId, NodeId, PathKey, RequestId, Seed, TraceLevel, World, WorldSpec};
 
 use super::audit::{Audit, Counts, Violation};

@@ -1,9 +1,9 @@
 //! Tests of changes to faults, messages and operations.
 
-use seedbed_explain::experiment::{Change, MessageAction, operation_examples};
+use seedbed_explain::experiment::{Change, operation_examples};
 use seedbed_model::catalog::CATALOG;
 use seedbed_model::nemesis::all_kinds;
-use seedbed_sim::{Fault, FaultId, Instant, NodeId, Span};
+use seedbed_sim::{Fault, FaultId, Instant, NodeId, Span, MessageAction};
 use seedbed_test_size as size;
 
 use super::{Branch, from_now, small};

@@ -1,15 +1,16 @@
 //! Random sequences of the changes that the lab offers.
 
+use seedbed_session::comparison::compare;
 use seedbed_explain::experiment::SavedAs;
 use std::ops::Range;
 
-use seedbed_explain::experiment::{Change, MessageAction, compare, operation_examples};
+use seedbed_explain::experiment::{Change, operation_examples};
 use seedbed_explain::search::why;
 use seedbed_model::catalog::CATALOG;
 use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_model::nemesis::all_kinds;
-use seedbed_sim::{Seed, Span, Stream};
+use seedbed_sim::{Seed, Span, Stream, MessageAction};
 use seedbed_test_size as size;
 
 use super::Branch;

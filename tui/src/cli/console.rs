@@ -75,7 +75,7 @@ impl Console {
     /// Prints a message that is not part of a result, wrapped to the width.
     pub(super) fn note(&self, message: &str) {
         let message = visible::line(message);
-        self.tell(&render::wrap(&message, self.width.saturating_sub(2)).join("\n  "));
+        self.tell(&seedbed_text::wrap::wrap(&message, self.width.saturating_sub(2)).join("\n  "));
     }
 
     /// Checks that an image or other bytes may be written to `path`. A transcript needs no file.

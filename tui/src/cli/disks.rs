@@ -2,9 +2,11 @@
 
 use anyhow::{anyhow, ensure};
 use clap::{Args, ValueEnum};
+use seedbed_text::wrap::wrap;
+use seedbed_text::words::grouped;
+use seedbed_text::words::plural as counted;
 use seedbed_sim::Seed;
 use seedbed_tools::disks::{Fleet, Placement, Simulation};
-use seedbed_workbench::render::{counted, grouped, wrap};
 use serde_json::json;
 
 use super::arguments::quantities::parse_count;

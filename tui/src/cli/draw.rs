@@ -7,10 +7,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail};
 use clap::{Args, ValueEnum};
 use ratatui::buffer::Buffer;
+use seedbed_view::draw::{Picture, Theme};
 use seedbed_lab::text::parse_span;
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed, Span};
-use seedbed_tools::draw::{self, Around, Frame, Picture, Theme};
+use seedbed_tools::draw::{self, Around, Frame};
 
 use super::Environment;
 use super::arguments::RunArgs;
@@ -258,7 +259,7 @@ impl Options {
 #[cfg(not(feature = "png"))]
 mod png {
     use anyhow::{Context, anyhow};
-    use seedbed_tools::draw::{Picture, Theme};
+    use seedbed_view::draw::{Picture, Theme};
 
     pub(super) fn encode(_: &Picture, _: Theme) -> anyhow::Result<Vec<u8>> {
         Err(anyhow!("this program was built without the feature `png`"))

@@ -144,7 +144,7 @@ pub(super) fn read_unquoted(path: &str) -> Result<Option<String>, String> {
     let path = Path::new(path);
     let text = path.is_file().then(|| read_text(path)).transpose();
     text.map_err(
-        |error| match error.downcast_ref::<Box<file::Diagnostic>>() {
+        |error| match error.downcast_ref::<Box<seedbed_text::diagnostic::Diagnostic>>() {
             Some(it) => format!("{}:{}:{}: {}", it.file, it.line, it.column, it.message),
             None => format!("{error:#}"),
         },

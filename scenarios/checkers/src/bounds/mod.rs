@@ -39,9 +39,10 @@ mod tests;
 
 use std::fmt;
 
+use seedbed_text::words::grouped;
 use seedbed_sim::Span;
 
-use crate::measures::{Access, Selection, grouped};
+use crate::measures::{Access, Selection};
 
 pub use catalog::{CATALOG, Measured, all, find};
 pub use dataflow::DATAFLOW_MEASURES;

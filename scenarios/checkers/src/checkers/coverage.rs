@@ -5,8 +5,9 @@
 //! guarantee whose subject is absent is *untested*, and is never presented as holding. The subject of
 //! a check that `subject` does not list is the successful operations.
 
+use seedbed_text::words::{grouped, plural};
+
 use crate::history::{Function, History, Operation};
-use crate::measures::{grouped, plural};
 
 use super::guarantee::is_in_lattice;
 use super::workloads::PROGRAM_ERROR;

@@ -2,7 +2,7 @@
 
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, Span};
-pub use seedbed_text::words::counted;
+use seedbed_text::words::counted;
 use seedbed_text::{Text, text};
 
 use super::{fingerprint, long_lists};

@@ -42,7 +42,6 @@ pub(crate) use loss::written;
 pub use loss::{Loss, loss, loss_with, lost_updates};
 pub use percentiles::Percentiles;
 pub use searches::{WrongQuery, wrong_queries};
-pub use seedbed_text::words::{grouped, plural};
 pub use selection::Selection;
 pub use stale_reads::StaleReads;
 pub use staleness::{Behind, Staleness, StalenessSpread, each_read, staleness};

@@ -9,10 +9,10 @@ mod question;
 
 use std::fmt;
 
+use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_checkers::bounds::{Amount, Unit};
 use seedbed_checkers::history::Completion;
 use seedbed_model::file::Protocols;
-use seedbed_model::file::diagnostic::{Origin, Problem};
 use seedbed_model::file::{self, TEXT_BYTES_MAX, duration, edit, reader::Value};
 use seedbed_report::text::paragraph;
 

@@ -47,8 +47,7 @@ use toml_edit::{DocumentMut, Item};
 
 pub use operation::operation_examples;
 pub use save::SavedAs;
-pub use seedbed_session::comparison::compare;
-pub use seedbed_sim::MessageAction;
+use seedbed_sim::MessageAction;
 
 /// A scenario's file, from which others can be derived. It is cheap to clone.
 #[derive(Clone, Debug)]

@@ -1,9 +1,9 @@
 //! What a change gained and what it cost, in two runs at one seed.
 
+use seedbed_text::words::grouped;
 use seedbed_checkers::bounds::{Direction, Subject, Unit};
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::dataflow::{RECOVERY, STUCK_CONSUMER};
-use seedbed_checkers::measures::grouped;
 use seedbed_ordered::SortedMap;
 use seedbed_report::ChangedRun;
 use seedbed_session::NO_SELF_STOP;

@@ -30,7 +30,6 @@ pub use chronicle::chronicle;
 pub use effects::Effects;
 pub use evidence::{FigureGroup, QuotedFigure};
 pub use figures::Figures;
-pub use seedbed_model::file::{Choice, Presentation};
 
 pub use people::People;
 pub use playground::playground_of;

@@ -10,7 +10,7 @@ use seedbed_checkers::checkers::{CheckId, ExpectedVerdict};
 use seedbed_model::families::{Harness, hunting};
 use seedbed_model::file::{self, Protocols, Scenario};
 use seedbed_report::{Conclusion, VerdictReport};
-pub use seedbed_search::Hazard;
+use seedbed_search::Hazard;
 use seedbed_search::strategy::{Adversary, Strike, Target, Version};
 use seedbed_session::steered::{self, Bursts, Hunted};
 use seedbed_sim::{CrashPolicy, Fault, Instant, Seed, Span, Stream};

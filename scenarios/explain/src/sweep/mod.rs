@@ -70,7 +70,6 @@ pub use live::LiveSweep;
 pub use order::{Order, Ordered};
 pub use reader::Reader;
 pub use run::{Opener, Repeat, SeedResult, Settings, run};
-pub use seedbed_report::replay_command;
 pub use seeds::{Seeds, Shard, Until};
 pub use statistics::{Rate, rate};
 pub use tally::{ExpectationRow, Shortest, SpreadRow, Summary, Tally, Totals, VerdictRow};

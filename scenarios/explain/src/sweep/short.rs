@@ -2,12 +2,11 @@
 
 use seedbed_checkers::checkers::invariants::NO_PANIC;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
-use seedbed_checkers::measures::grouped;
 use seedbed_model::families::checks::LOSS_CHECKS;
 use seedbed_report::status::{allowed_staleness, is_about_staleness};
-use seedbed_report::text::{line, paragraph, plural, short_label as label};
+use seedbed_report::text::{line, paragraph, short_label as label};
 use seedbed_report::{Conclusion, Status, run_command, with_settings};
-use seedbed_text::words::list;
+use seedbed_text::words::{list, grouped, plural};
 
 use super::expected::Expected;
 use super::tally::Remarks;

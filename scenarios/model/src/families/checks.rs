@@ -19,7 +19,7 @@ use super::Protocol;
 use crate::cluster::{Abort, Journal};
 use crate::file::model::Scenario;
 use crate::trace::TraceEvent;
-pub use seedbed_checkers::checkers::Support;
+use seedbed_checkers::checkers::Support;
 
 /// The checks that report lost data.
 pub const LOSS_CHECKS: [&str; 5] = [

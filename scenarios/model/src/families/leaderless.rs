@@ -6,7 +6,7 @@ mod unused;
 use bytes::Bytes;
 use seedbed_base::inspect::{Role, StoredValue};
 use seedbed_base::kv::Level;
-use seedbed_checkers::checkers::{self, Question, Setting, Terms};
+use seedbed_checkers::checkers::{self, Question, Setting, Terms, Support};
 use seedbed_checkers::history::{History, SetMerge};
 use seedbed_leaderless::{
     Config, Conflicts, Coordination, Hints, Message, Note, Planted, ReadRepair, SETTINGS,
@@ -15,7 +15,7 @@ use seedbed_leaderless::{
 use seedbed_sim::{Instant, NodeId, SimDisk, Span};
 use seedbed_view::view::MainPicture;
 
-use super::checks::{Promise, Support};
+use super::checks::Promise;
 use super::mechanisms::{self, Circumstances, Sentences};
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;

@@ -59,18 +59,19 @@ pub mod words;
 mod logged;
 pub use logged::logged_writes;
 
+use seedbed_text::diagnostic::Problem;
+use seedbed_checkers::checkers::Support;
 use seedbed_checkers::history::History;
 use seedbed_search::Hazard;
 use seedbed_sim::{NodeId, Seed, Span};
 use seedbed_view::view::{MainPicture, NodeRole};
 
-use self::checks::{Checks, Promise, Support};
+use self::checks::{Checks, Promise};
 use self::mechanisms::{Circumstances, Sentences};
 use self::unused::UnusedSettings;
 use self::wiring::Wiring;
 use crate::cluster::Hosted;
 use crate::file::cluster::Members;
-use crate::file::diagnostic::Problem;
 use crate::file::fields::Pass;
 use crate::file::model::{Client, Replica, Scenario};
 use crate::file::write::text;

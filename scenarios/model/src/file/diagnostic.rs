@@ -6,9 +6,9 @@ use std::ops::Range;
 
 use seedbed_ordered::SortSlice;
 use seedbed_profiles::Position;
-pub use seedbed_text::diagnostic::Diagnostic;
-pub use seedbed_text::diagnostic::Origin;
-pub use seedbed_text::diagnostic::Problem;
+use seedbed_text::diagnostic::Diagnostic;
+use seedbed_text::diagnostic::Origin;
+use seedbed_text::diagnostic::Problem;
 
 use super::brackets::Header;
 use super::fields::FieldDoc;

@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
+use seedbed_text::diagnostic::Diagnostic;
 use seedbed_profiles::Config;
 use seedbed_programs::Records;
 use seedbed_services::Codecs;
 
-use super::{Diagnostic, Scenario};
+use super::Scenario;
 use crate::families::{CATALOG, External, ExternalProtocol, Protocol};
 
 /// A protocol's name in files, and the function that returns its default settings.

@@ -7,12 +7,13 @@
 use std::cell::{Cell, RefCell};
 use std::ops::{Range, RangeInclusive};
 
+use seedbed_text::diagnostic::Problem;
 use seedbed_sim::Span;
 use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
 
 use super::brackets::Header;
-use super::diagnostic::{DeclaredTable, Place, Problem, Problems};
+use super::diagnostic::{DeclaredTable, Place, Problems};
 use super::duration::{self, DURATION_NANOS_MAX, DURATION_SHAPE};
 use super::fields::{FieldDoc, Shape};
 use super::near::{alternatives, either, quoted};

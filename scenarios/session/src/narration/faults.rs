@@ -3,9 +3,8 @@
 use seedbed_model::file::write::kind_in_files;
 use seedbed_ordered::SortedSet;
 use seedbed_report::StoryLine;
-use seedbed_report::text::plural;
 use seedbed_sim::{Direction, DiskFault, DiskFaultKind, Fault, LinkTarget, NodeId, Span};
-use seedbed_text::words::list;
+use seedbed_text::words::{list, plural};
 use seedbed_text::{Text, text};
 
 use crate::event_text;

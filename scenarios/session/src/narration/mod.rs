@@ -11,7 +11,6 @@ pub(super) use operations::names_replicas;
 
 use seedbed_checkers::bounds::Amount;
 use seedbed_checkers::history::{Operation, OperationId, without_padding};
-use seedbed_checkers::measures::grouped;
 use seedbed_model::families::UNREPEATABLE;
 use seedbed_model::file::Protocols;
 use seedbed_model::file::model::{ChangeAction, Client, Load, Scenario};
@@ -20,7 +19,7 @@ use seedbed_programs::Tier;
 use seedbed_report::text::{nanos, shown_time};
 use seedbed_report::{Execution, FailoverReport, GeneratedValues, Report, StoryLine};
 use seedbed_sim::{EventId, Instant, Kind, Span};
-use seedbed_text::words::list;
+use seedbed_text::words::{list, grouped};
 use seedbed_text::{Text, text};
 use seedbed_view::view::StopView;
 

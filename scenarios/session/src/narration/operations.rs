@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use seedbed_text::words::plural;
 use seedbed_checkers::checkers::isolation::describe_transaction;
 use seedbed_checkers::checkers::{FinalState, Setting};
 use seedbed_checkers::history::{Completion, Function, History, Operation, OperationId, Value};
@@ -10,7 +11,7 @@ use seedbed_checkers::measures::each_read;
 use seedbed_model::cluster::Cluster;
 use seedbed_model::file::model::Scenario;
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_report::text::{nanos, plural};
+use seedbed_report::text::nanos;
 use seedbed_report::{Report, StoryLine};
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::shorten;

@@ -24,13 +24,12 @@ mod text;
 mod timeless;
 mod transactions;
 
+use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_checkers::checkers::{
     Clock, FinalState, Model, Order, Question, Setting, Unsupported, models,
 };
 use seedbed_checkers::history::{History, HistoryEvent, Place};
 use seedbed_import::Imported;
-use seedbed_model::file::Diagnostic;
-use seedbed_model::file::diagnostic::{Origin, Problem};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::Instant;
 

@@ -1,7 +1,9 @@
 //! Draws a checked history as a picture.
 
-use crate::draw::timeline::{self, FaultMark, Moment, Timeline};
-use crate::draw::{Picture, Theme};
+use seedbed_view::draw::{Picture, Theme};
+use seedbed_view::draw::timeline::{FaultMark, Moment, Timeline};
+
+use crate::draw::timeline;
 
 use super::{Answer, Case, Verdict};
 
@@ -16,7 +18,7 @@ pub fn to_picture(case: &Case<'_>, answer: &Answer) -> Picture {
     let fell = |rung: &&super::Rung| rung.verdict == Verdict::Violated && rung.proof.is_some();
     let rung = answer.rungs().iter().rfind(fell);
     let faults = marks(&case.imported.faults);
-    timeline::picture(&Timeline {
+    seedbed_view::draw::timeline::picture(&Timeline {
         history: &case.imported.history,
         title: case.file,
         fallen: rung.and_then(|rung| Some((rung.guarantee, rung.proof.as_deref()?))),

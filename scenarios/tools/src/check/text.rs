@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
+use seedbed_text::words::counted;
 use seedbed_checkers::checkers::Order;
-use seedbed_checkers::checkers::story::counted;
 use seedbed_report::Conclusion;
 use seedbed_report::text::{paragraph, short_label};
 

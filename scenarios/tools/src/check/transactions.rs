@@ -5,10 +5,11 @@
 
 use std::fmt::Write as _;
 
+use seedbed_view::draw::{Picture, Theme};
+use seedbed_text::words::counted;
 use seedbed_checkers::checkers::isolation::{
     AnomalyKind, IsolationAnomaly, IsolationLevel, IsolationReport, LevelVerdict, Outcome,
 };
-use seedbed_checkers::checkers::story::counted;
 use seedbed_checkers::checkers::{Budget, Order};
 use seedbed_checkers::history::{OperationId, Value};
 use seedbed_import::ImportedTransactions;
@@ -18,7 +19,6 @@ use seedbed_text::Text;
 use serde::Serialize;
 
 use crate::draw::cycle::{self, CycleNode};
-use crate::draw::{Picture, Theme};
 
 use super::coverage::Outcomes;
 use super::text::{Row, conclude, headline, outcome, short_text, tell};

@@ -7,8 +7,8 @@
 //!                                           +2.1 to +2.3 ms    +3.8 to +4.0 ms
 //! ```
 
+use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::bounds::ProtocolMeasure;
-use seedbed_checkers::measures::{grouped, plural};
 use seedbed_ordered::SortSlice;
 use seedbed_report::text::{line, measure_title, paragraph_within, section};
 use seedbed_text::layout::{shorten, width};

@@ -1,6 +1,6 @@
 //! Formats numbers with three significant digits and a suitable unit.
 
-use seedbed_checkers::measures::grouped;
+use seedbed_text::words::grouped;
 use seedbed_sim::Span;
 
 use super::{Chosen, Comparison, Difference, Finding, Measure};

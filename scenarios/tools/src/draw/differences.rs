@@ -13,7 +13,8 @@
 //! not comparable. A filled dot marks a real difference, and a hollow dot marks a difference that
 //! may be zero.
 
-use super::Theme;
+use seedbed_view::draw::Theme;
+
 use super::canvas::{Anchor, Canvas, Point, wrap};
 use super::page::{Picture, heading};
 use super::picture::{MARGIN, WIDE};

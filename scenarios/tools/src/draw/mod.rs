@@ -59,8 +59,8 @@ use seedbed_view::draw::{canvas, page, picture, sections};
 use seedbed_view::view::{AnomalyView, SectionKind, View, Window};
 
 pub(crate) use scene::LANES_MAX;
-pub use seedbed_view::draw::canvas::{Anchor, Area, Point, Shape};
-pub use seedbed_view::draw::{Look, Paint, Pen, Picture, Theme};
+use seedbed_view::draw::Picture;
+use seedbed_view::draw::Theme;
 pub(crate) use seedbed_view::draw::{charts, cycle};
 pub(crate) use window::between;
 pub use window::{Around, DrawError, Frame, choose};

@@ -3,14 +3,18 @@
 //! [`seedbed_view::draw::timeline`] documents and draws these timelines. This module adds the
 //! timeline of a run.
 
+use seedbed_view::draw::{Picture, Theme};
 use seedbed_checkers::checkers::{Clock, Witness};
 use seedbed_session::Session;
 use seedbed_sim::Instant;
 use seedbed_view::draw::timeline::first_at;
-pub use seedbed_view::draw::timeline::{FaultMark, Moment, Timeline, picture, svg};
+use seedbed_view::draw::timeline::FaultMark;
+use seedbed_view::draw::timeline::Moment;
+use seedbed_view::draw::timeline::Timeline;
+use seedbed_view::draw::timeline::picture;
 use seedbed_view::view::Window;
 
-use super::{DrawError, Picture, Theme};
+use super::DrawError;
 
 /// Renders the timeline of a run's history as an SVG document. It is centred on anomaly number
 /// `wanted` (starting at 1) or, by default, on the first anomaly that has operations, if there is

@@ -3,8 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use seedbed_checkers::measures::grouped;
-use seedbed_model::file::{self, Diagnostic, ScenarioErrors};
+use seedbed_text::diagnostic::Diagnostic;
+use seedbed_text::words::grouped;
+use seedbed_model::file::{self, ScenarioErrors};
 use seedbed_sim::{Distribution, Shape, Span};
 
 use super::LatencyFile;

@@ -1,10 +1,10 @@
 //! A chart of a report, which plots the fraction of stale reads against the time since the write.
 
+use seedbed_view::draw::{Picture, Theme};
 use seedbed_sim::Span;
 
 use super::{Measurement, Prediction, Quorums, Report};
 use crate::draw::charts::{Charts, Panel};
-use crate::draw::{Picture, Theme};
 
 /// The maximum number of lines in one chart.
 const LINES_MAX: usize = 4;

@@ -1,7 +1,7 @@
 //! The human-readable form of a report.
 
-use seedbed_checkers::measures::grouped;
-use seedbed_report::text::{line, paragraph, plural};
+use seedbed_text::words::{grouped, plural};
+use seedbed_report::text::{line, paragraph};
 use seedbed_sim::Span;
 use seedbed_text::layout::width;
 

@@ -1,10 +1,9 @@
 //! The text of a rehearsal's findings.
 
-use seedbed_checkers::measures::plural;
 use seedbed_report::shell_word;
 use seedbed_text::layout::{Grid, width};
 use seedbed_text::visible;
-use seedbed_text::words::grouped;
+use seedbed_text::words::{grouped, plural};
 use seedbed_text::wrap::wrap;
 
 use super::failures::{EMPTY, STORE};

@@ -1,12 +1,13 @@
 //! A comparison as bar charts.
 
+use seedbed_text::words::grouped;
 use seedbed_query::Cost;
 use seedbed_sim::Span;
 use seedbed_view::draw::Picture;
 use seedbed_view::draw::bars::{Bars, Chart};
 
 use super::{Comparison, Outcome};
-use crate::render::{grouped, size, time};
+use crate::render::{size, time};
 
 impl Comparison {
     /// Draws a row of charts for each statement, and one for the set-up. Each chart has a bar for

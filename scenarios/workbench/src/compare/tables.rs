@@ -1,5 +1,7 @@
 //! A comparison as text, CSV or JSON.
 
+use seedbed_text::words::grouped;
+use seedbed_text::words::plural as counted;
 use seedbed_query::{Cost, Value};
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
@@ -7,7 +9,7 @@ use seedbed_text::wrap::wrap;
 use serde_json::json;
 
 use super::{Agreement, Comparison, Measurement, Outcome};
-use crate::render::{self, Format, counted, csv, grouped, json, size, time};
+use crate::render::{self, Format, csv, json, size, time};
 
 const CSV_HEADINGS: &str = "design,layout,engine,indexes,statement,rows,same_rows,rows_examined,\
                             reads,read_bytes,writes,written_bytes,syncs,time_ns,stored_bytes\n";

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 
+use seedbed_text::words::plural as counted;
 use seedbed_ordered::SortSlice;
 use seedbed_query::catalog::Table;
 use seedbed_query::{Cluster, Database, Language, Report, Rows, Sink, TableEngine, Value, sql};
@@ -12,7 +13,7 @@ use seedbed_text::visible;
 
 use super::{Budget, Exercise, Source, Step, WIDTH, deep};
 use crate::compare::{Digest, scalars};
-use crate::render::{self, counted};
+use crate::render;
 use crate::{Script, simulated_disk};
 
 /// The default seed of `seedbed query`.
@@ -296,7 +297,7 @@ fn difference(mut actual: Rows, mut expected: Rows) -> Option<Difference> {
     let summary = if count == expected_count {
         "returns the right number of rows, but with wrong values".to_owned()
     } else {
-        let expected = render::grouped(expected_count);
+        let expected = seedbed_text::words::grouped(expected_count);
         format!("returns {} instead of {expected}", counted(count, "row"))
     };
     Some(Difference { summary, examples })

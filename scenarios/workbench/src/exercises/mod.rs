@@ -25,12 +25,13 @@ mod grade;
 
 use std::fmt;
 
+use seedbed_text::words::plural as counted;
+use seedbed_view::view::bytes;
 use seedbed_query::{Cost, Language, Layout, Options};
 
 pub use catalog::{CATALOG, MODEL_CATALOG};
 pub use grade::{Grade, Status};
 
-use crate::render::{bytes, counted};
 use crate::sample::Sample;
 
 /// The name of the learner's copy of the workload.

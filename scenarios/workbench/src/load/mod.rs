@@ -29,6 +29,7 @@ mod turtle;
 
 use std::fmt;
 
+use seedbed_text::words::plural as counted;
 use seedbed_query::catalog::{Column, Table, is_same_name};
 use seedbed_query::{Database, Error, Report, Type, Value};
 use seedbed_sim::DiskError;
@@ -47,7 +48,6 @@ pub use rdf_xml::load_rdf_xml;
 pub use survey::{Options, Survey};
 pub use turtle::load_turtle;
 
-use crate::render::counted;
 use crate::script::problem;
 use column::{Notation, convert_field, convert_json};
 use reader::{File, Headings, NO_HEADER_HELP, Reader, Syntax};

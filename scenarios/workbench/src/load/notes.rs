@@ -1,5 +1,6 @@
 //! The notes on how a file's columns are read.
 
+use seedbed_text::words::plural as counted;
 use seedbed_ordered::SortedSet;
 use seedbed_query::Type;
 use seedbed_text::near::quoted;
@@ -9,7 +10,6 @@ use super::column::{Notation, is_numeric};
 use super::date;
 use super::number::Number;
 use super::survey::FileColumn;
-use crate::render::counted;
 
 pub(super) const DATES_HELP: &str = "add `--dates dmy`, `--dates mdy` or `--dates ymd`";
 

@@ -1,5 +1,6 @@
 //! The first pass over a file, which checks its rows and describes its columns.
 
+use seedbed_text::words::plural as counted;
 use seedbed_query::Type;
 use seedbed_text::csv::{Dialect, Separator};
 use seedbed_text::diagnostic::{Diagnostic, Problem};
@@ -11,7 +12,6 @@ use super::notes::DATES_HELP;
 use super::number::is_number;
 use super::reader::{Cell, Excerpt, File, NO_HEADER_HELP, Objects, Reader, Syntax};
 use super::{Decimal, Source, names};
-use crate::render::counted;
 
 /// A longer heading is probably a value, unless it is a question.
 const HEADING_BYTES_USUAL: usize = 150;

@@ -2,13 +2,13 @@
 
 use std::ops::Range;
 
+use seedbed_text::words::plural as counted;
 use seedbed_query::{Database, Error, Report};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::records::Framing;
 
 use super::reader::File;
 use super::{LoadError, Loaded, Source};
-use crate::render::counted;
 use crate::script::problem;
 
 /// Loads the triples of a file. `name` stands for it in error messages.

@@ -12,6 +12,7 @@ mod writer;
 
 use std::ops::ControlFlow;
 
+use seedbed_text::words::plural as counted;
 use seedbed_query::{Cost, Language, Rows, Sink, Value};
 use seedbed_sim::Span;
 use seedbed_text::visible;
@@ -19,9 +20,7 @@ use seedbed_text::visible;
 pub use job::{job, job_picture};
 pub(crate) use plan::outline;
 pub use plan::{plan, region};
-pub use seedbed_checkers::measures::{grouped, plural as counted};
-pub use seedbed_text::wrap::wrap;
-pub use seedbed_view::view::bytes;
+use seedbed_view::view::bytes;
 pub use writer::ResultWriter;
 
 /// The format of results.

@@ -9,13 +9,16 @@
 //! └ Scan items                 1         1      2    8.0 KiB   162 µs
 //! ```
 
+use seedbed_text::words::grouped;
+use seedbed_text::words::plural as counted;
+use seedbed_view::view::bytes;
 use seedbed_query::{Cost, Region, RegionKind, Report, Step};
 use seedbed_text::layout::{GAP, Grid};
 use seedbed_text::visible;
 use seedbed_text::wrap::wrap;
 use unicode_width::UnicodeWidthStr;
 
-use super::{bytes, counted, grouped, size, time};
+use super::{size, time};
 
 const HEADINGS: [&str; 5] = ["rows", "examined", "reads", "bytes", "time"];
 

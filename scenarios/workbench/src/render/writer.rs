@@ -2,11 +2,12 @@
 
 use std::ops::ControlFlow;
 
+use seedbed_text::words::plural as counted;
 use seedbed_query::{Language, Report, Sink, Value};
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
 
-use super::{Format, counted, csv, json};
+use super::{Format, csv, json};
 
 /// The amount of text that is collected before it is passed on. A query that fails before its
 /// result reaches this size prints nothing.

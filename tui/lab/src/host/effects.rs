@@ -208,7 +208,7 @@ impl Host {
                 let original = lab.branches.all[0].variant.clone();
                 let job = once(move |reporter| {
                     let baseline = opener.replay(&variant, seed, Goal::End, reporter)?;
-                    let mut comparison = experiment::compare(&baseline, &finished);
+                    let mut comparison = seedbed_session::comparison::compare(&baseline, &finished);
                     let [before, after] =
                         [&baseline, &finished].map(|it| Figures::of(it, original.scenario()));
                     let bounded = before.bounded_beside(&after);

@@ -1,8 +1,8 @@
 //! The menus that modify a run by changing its settings, faults, messages and operations.
 
-use seedbed_explain::experiment::{self, Change, MessageAction};
+use seedbed_explain::experiment::{self, Change};
 use seedbed_model::nemesis;
-use seedbed_sim::{Direction, Fault, InFlight, LinkTarget, NodeId, Span};
+use seedbed_sim::{Direction, Fault, InFlight, LinkTarget, NodeId, Span, MessageAction};
 use seedbed_view::view::{FaultView, SettingView};
 
 use super::{Item, MenuKind, matching, typed_span};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use seedbed_explain::lesson::{Choice, Presentation};
+use seedbed_model::file::{Choice, Presentation};
 use seedbed_model::catalog::{self, CATALOG};
 
 use super::{Model, Parent};

@@ -1,7 +1,8 @@
 //! The rasteriser and the PNG encoder. Both are pure Rust and the fonts are built in, so a picture
 //! is the same everywhere.
 
-use seedbed_tools::draw::Paint;
+use seedbed_view::draw::Paint;
+
 use ttf_parser::{Face, OutlineBuilder};
 use zeno::{Command, Mask, PathBuilder, Style, Transform};
 

@@ -1,6 +1,6 @@
 //! Tests of a lesson's choices and subject, and of the path from one lesson to the next.
 
-use seedbed_explain::lesson::Presentation;
+use seedbed_model::file::Presentation;
 use seedbed_model::catalog::{self, CATALOG};
 use seedbed_test_size::chosen;
 

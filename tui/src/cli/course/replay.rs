@@ -7,9 +7,8 @@ use anyhow::{bail, ensure};
 use clap::Args;
 use seedbed_course::{self as course, Simulation, Variant};
 use seedbed_explain::search::why;
-use seedbed_explain::sweep::replay_command;
 use seedbed_model::file::ScenarioErrors;
-use seedbed_report::Conclusion;
+use seedbed_report::{Conclusion, replay_command};
 use seedbed_session::Keep;
 use seedbed_sim::Span;
 

@@ -4,10 +4,11 @@
 //! Glyphs are placed in text order, using the font's kerning. That is not enough for scripts that
 //! join their letters or run from right to left. An SVG leaves such text to its viewer.
 
-use seedbed_tools::draw::{Anchor, Area, Look, Paint, Pen, Picture, Point, Shape, Theme};
 use ttf_parser::{Face, GlyphId};
 use zeno::{Command, Join, PathBuilder, Stroke, Style};
 
+use seedbed_view::draw::{Look, Paint, Pen, Picture, Theme};
+use seedbed_view::draw::canvas::{Anchor, Area, Point, Shape};
 use seedbed_lab::picture::raster::{Outline, Pixels, font};
 
 /// The number of pixels per picture unit.

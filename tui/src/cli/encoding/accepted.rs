@@ -15,7 +15,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
-use seedbed_inspector::{Evolution, Mistake, Objection, decode_text};
+use seedbed_text::encoding::decode as decode_text;
+use seedbed_inspector::{Evolution, Mistake, Objection};
 use seedbed_text::diagnostic::{Origin, Problem};
 use toml_edit::{Document, Key, Table, Value};
 

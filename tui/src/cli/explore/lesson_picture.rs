@@ -39,7 +39,7 @@ impl LessonArgs {
         &self,
         env: &Environment,
         run: &RunArgs,
-        theme: draw::Theme,
+        theme: seedbed_view::draw::Theme,
     ) -> anyhow::Result<Model> {
         let variant = super::read(env, &run.scenario.name)?;
         let written = variant.file().presentation();
@@ -50,7 +50,7 @@ impl LessonArgs {
         }
         // The lab's pictures cannot follow the colours of a page.
         host.model.theme = match theme {
-            draw::Theme::Dark => Theme::Dark,
+            seedbed_view::draw::Theme::Dark => Theme::Dark,
             _ => Theme::Light,
         };
         Ok(host.model)

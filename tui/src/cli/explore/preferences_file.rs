@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use anyhow::Context;
-use seedbed_model::file::Diagnostic;
+use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::encoding;
 use toml_edit::{Document, DocumentMut, InlineTable, Item, Key, Value};
 

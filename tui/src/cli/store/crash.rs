@@ -7,8 +7,8 @@ use std::path::Path;
 
 use anyhow::Context;
 use indicatif::ProgressBar;
-use seedbed_sim::FileDisk;
-use seedbed_store::store::crash::{Syncs, Trial};
+use seedbed_sim::{FileDisk, Syncs};
+use seedbed_store::store::crash::Trial;
 use tempfile::TempDir;
 
 use super::arguments::{CrashOptions, Options};

@@ -14,12 +14,13 @@
 //! once, while a failed operation does not count. Writes of whole values are idempotent and are not
 //! checked. The check takes O(observations × elements) time.
 
+use seedbed_text::words::counted;
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_text::{Text, text};
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-use super::super::story::{counted, object, omitted, quote, tell, user};
+use super::super::story::{object, omitted, quote, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::lost_update::{Sum, updates};
 use super::nothing_to_judge;

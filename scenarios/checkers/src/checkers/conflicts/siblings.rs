@@ -9,12 +9,13 @@
 //! written as a whole. The check uses reads and, if they are available, the final contents. It
 //! takes O(observations × siblings) time.
 
+use seedbed_text::words::counted;
 use seedbed_ordered::SortSlice;
 use seedbed_text::{Text, text};
 
 use crate::history::{KeyId, OperationId};
 
-use super::super::story::{counted, omitted, shorten, tell, user};
+use super::super::story::{omitted, shorten, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::nothing_to_judge;
 use super::objects::{Kind, ObservedBy, kinds, looks};

@@ -9,6 +9,7 @@
 //! All requests are examined together, and then those of each handler, because frequent reads can
 //! hide that all writes fail.
 
+use seedbed_text::words::grouped;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::{Text, text};
@@ -17,7 +18,6 @@ use super::{Account, System, request_line, statement, violation};
 use crate::checkers::story::between;
 use crate::checkers::{Disturbance, Judgement, Question};
 use crate::history::{Completion, History, Operation};
-use crate::measures::grouped;
 
 /// The number of requests that can show a share of errors.
 const REQUESTS_MIN: usize = 20;

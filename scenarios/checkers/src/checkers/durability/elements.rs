@@ -1,10 +1,11 @@
 //! Durability of objects that accumulate updates: lists, sets, queues and counters.
 
+use seedbed_text::words::counted;
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_text::{Text, text};
 
 use crate::checkers::conflicts::objects::{Kind, elements};
-use crate::checkers::story::{counted, noun, omitted, quote, quote_update, tell, user};
+use crate::checkers::story::{noun, omitted, quote, quote_update, tell, user};
 use crate::checkers::{InitialState, Question, Witness};
 use crate::history::{Function, History, Operation, OperationId, Value};
 

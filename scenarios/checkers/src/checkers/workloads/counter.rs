@@ -1,10 +1,10 @@
 //! A counter, whose final value must be the sum of the acknowledged additions and of any subset of
 //! the additions with an unknown outcome.
 
+use seedbed_text::words::counted;
 use seedbed_text::{Text, text};
 
 use super::{end, finals, first_of, node, requiring_finals, up_to_finals, witness};
-use crate::checkers::story::counted;
 use crate::checkers::{Finding, Question, Ruling, Unsupported};
 use crate::history::{Function, History, Operation};
 

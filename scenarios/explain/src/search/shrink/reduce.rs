@@ -1,8 +1,7 @@
 //! Reduces a scenario repeatedly until nothing more can be removed.
 
-use seedbed_checkers::ddmin;
 use seedbed_model::file::model::Scenario;
-use seedbed_sim::Span;
+use seedbed_sim::{Span, ddmin};
 
 use super::lab::Goal;
 use super::{messages, parts, settings, times};

@@ -3,7 +3,8 @@
 //! Sends, deliveries, losses and crashes are facts. Their meaning to the program is inferred, and
 //! each explanation says so.
 
-use seedbed_checkers::checkers::story::{counted, shorten};
+use seedbed_text::words::counted;
+use seedbed_checkers::checkers::story::shorten;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::history::{Function, Operation, Value};
 use seedbed_model::families::Harness;

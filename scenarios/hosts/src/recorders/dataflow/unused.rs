@@ -5,13 +5,12 @@ use seedbed_model::families::{Protocol, policy_fields};
 use seedbed_model::file::fields::changes;
 use seedbed_model::file::model::{ChangeAction, Scenario, TimedChange};
 use seedbed_ordered::{SortedMap, SortedSet};
-use seedbed_report::text::plural;
 use seedbed_services::{
     Endpoint, Message, Node, Operation, Place, Policy, Service, Settings, Step, StepUsage, Target,
     Usage, Version,
 };
 use seedbed_sim::EventId;
-use seedbed_text::words::list;
+use seedbed_text::words::{list, plural};
 
 use super::State;
 use super::gauges::Sample;

@@ -12,11 +12,11 @@ mod requests;
 
 use bytes::Bytes;
 use imbl::OrdMap;
+use seedbed_text::words::plural;
 use seedbed_model::cluster::recorder::{Observed, Recorder, RunState, Step};
 use seedbed_model::families::words;
 use seedbed_ordered::SortedSet;
 use seedbed_partitioning::{Config, DataNode, Node, Note, Partition, Range, Settings, Usage};
-use seedbed_report::text::plural;
 use seedbed_sim::NodeId;
 use seedbed_view::view::drawings::Drawing;
 use seedbed_view::view::{

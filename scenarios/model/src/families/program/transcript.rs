@@ -177,7 +177,7 @@ impl Transcript {
             ("line", Text),
             ("after", Optional),
         ]);
-        let summary = seedbed_checkers::checkers::story::counted(self.log.len(), "line");
+        let summary = seedbed_text::words::counted(self.log.len(), "line");
         section(
             "Standard error",
             summary,

@@ -1,7 +1,7 @@
 //! The notes that belong in a report's narrative. The session keeps the first few of each kind, and
 //! counts the rest.
 
-use seedbed_report::text::plural;
+use seedbed_text::words::plural;
 use seedbed_services::{DamageKind, JobKind, Note, Redelivery};
 use seedbed_sim::NodeId;
 

@@ -43,6 +43,7 @@ mod write;
 
 pub use upgrade::upgrade_scenario;
 
+use seedbed_text::diagnostic::Problem;
 use seedbed_base::inspect::Role;
 use seedbed_checkers::bounds::DATAFLOW_MEASURES;
 use seedbed_layers::Part;
@@ -59,7 +60,6 @@ use super::wiring::Wiring;
 use super::{Ability, Descriptor, Family, NodeGroup, Protocol};
 use crate::file::Protocols;
 use crate::file::cluster::Members;
-use crate::file::diagnostic::Problem;
 use crate::file::fields::Pass;
 use crate::file::model::{Client, Replica, Scenario};
 use crate::file::node::INBOX_MAX;

@@ -1,11 +1,11 @@
 //! Converts the errors of the step parser and of the codecs to the reader's problems.
 
+use seedbed_text::diagnostic::Problem;
 use seedbed_encoding::text::notation;
 use seedbed_encoding::{Error, Place, Value};
 use seedbed_services::{Schema, Settings, Statement, StepError, Version};
 
 use super::nodes::client_version;
-use crate::file::diagnostic::Problem;
 use crate::file::{alternatives, nearest, quoted};
 
 /// Describes an error in `text`. `subject` names the text, as in `the step`.

@@ -2,13 +2,14 @@
 //!
 //! Parts refer to each other by name, so all of them are read before any step or subscription.
 
+use seedbed_text::diagnostic::Problem;
 use seedbed_ordered::SortedSet;
 use seedbed_services::{
     Broker, Consumer, Handler, JobKind, Schema, Service, Settings, Step, StepError, Store,
 };
 
 use super::{fields, layers, nodes, problems, schemas};
-use crate::file::diagnostic::{Place, Problem};
+use crate::file::diagnostic::Place;
 use crate::file::fields::Pass;
 use crate::file::model::Client;
 use crate::file::reader::{Table, Value};

@@ -6,9 +6,8 @@ use bytes::Bytes;
 use seedbed_base::kv;
 use seedbed_checkers::checkers::isolation::{Access, tagged};
 use seedbed_checkers::history::Value;
-use seedbed_report::text::plural;
 use seedbed_sim::{Invariant, NodeId, Reason, RequestId, Span};
-use seedbed_text::words::list;
+use seedbed_text::words::{list, plural};
 use seedbed_transactions::{
     self as transactions, Cause, Config, Keys, Node, Note, Planted, Row, TransactionId,
 };

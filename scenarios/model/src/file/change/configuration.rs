@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
+use seedbed_text::diagnostic::Problem;
 use toml_edit::{DocumentMut, Key};
 
 use super::{ChangeAction, LocatedChange};
 use crate::families;
-use crate::file::diagnostic::{Problem, Problems};
+use crate::file::diagnostic::Problems;
 use crate::file::model::Scenario;
 use crate::file::{Protocols, edit, profile};
 

@@ -15,11 +15,12 @@ pub(crate) mod limits;
 mod merge;
 mod text;
 
+use seedbed_text::diagnostic::Problem;
 use seedbed_ordered::SortSlice;
 use seedbed_profiles::{Config, Expansion, Profile};
 use toml::de::DeTable;
 
-use super::diagnostic::{Place, Problem, Problems};
+use super::diagnostic::{Place, Problems};
 use super::fields::{Pass, Shape, fields, form};
 use super::reader::{Table, Value};
 use super::{Protocols, REPLICAS_MAX, TEXT_BYTES_MAX};

@@ -8,12 +8,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use seedbed_text::diagnostic::Diagnostic;
 use seedbed_test_size as size;
 use toml::de::{DeTable, DeValue};
 use toml_edit::{DocumentMut, Item, TableLike, Value};
 
 use crate::catalog::CATALOG;
-use crate::file::diagnostic::{Diagnostic, Grammar};
+use crate::file::diagnostic::Grammar;
 use crate::file::fields::FieldDoc;
 use crate::file::format::EXAMPLES;
 use crate::file::{Protocols, ScenarioErrors, parse};

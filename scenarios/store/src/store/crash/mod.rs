@@ -33,7 +33,6 @@ use seedbed_storage::{
 };
 
 pub use history::{History, Stage, check_image, check_opened, slow_disk};
-pub use seedbed_sim::Syncs;
 pub use tee::{TeeDisk, put_into};
 pub use trial::{Report, Trial};
 

@@ -7,7 +7,8 @@
 //! The columns are the time, the latency in nanoseconds, the direction (read, write or trim) and
 //! the block size. Further columns are optional.
 
-use seedbed_model::file::diagnostic::Problem;
+use seedbed_text::diagnostic::Problem;
+
 
 use super::{LatencyFile, Line, Unit, comments_above, data_lines, unit};
 

@@ -12,7 +12,7 @@
 //!
 //! The format has no unit. `HistogramLogProcessor` and `wrk2` print milliseconds by default.
 
-use seedbed_model::file::diagnostic::Problem;
+use seedbed_text::diagnostic::Problem;
 use seedbed_sim::{Distribution, Span};
 
 use super::{Latency, LatencyFile, Line, Unit, comments_above, data_lines, unit, unquoted};

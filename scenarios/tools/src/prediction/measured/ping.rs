@@ -7,7 +7,8 @@
 //!
 //! `ping` measures round trips. The model needs the latency of one message, so each time is halved.
 
-use seedbed_model::file::diagnostic::Problem;
+use seedbed_text::diagnostic::Problem;
+
 
 use super::{LatencyFile, Line, Unit, data_lines};
 

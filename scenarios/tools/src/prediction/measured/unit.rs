@@ -1,7 +1,8 @@
 //! Detects the unit named in a heading, such as `latency_us`, `Latency (µs)` or
 //! `# in microseconds`.
 
-use seedbed_model::file::diagnostic::Problem;
+use seedbed_text::diagnostic::Problem;
+
 
 use super::Line;
 

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use seedbed_model::file::Diagnostic;
+use seedbed_text::diagnostic::Diagnostic;
 use seedbed_query::catalog::{Table, View};
 use seedbed_query::{Database, Footprint, Language, Report};
 use seedbed_sim::Seed;

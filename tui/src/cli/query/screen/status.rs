@@ -45,7 +45,7 @@ fn summary(outcome: &Outcome) -> String {
         1 => String::new(),
         count => format!("last of {count} statements: "),
     };
-    let rows = render::counted(report.rows, "row");
+    let rows = seedbed_text::words::plural(report.rows, "row");
     let what = report.change.as_ref().unwrap_or(&rows);
     format!("✓ {which}{what}; {} simulated", render::cost(&report.cost))
 }

@@ -1,8 +1,8 @@
 //! The faults, failures, protections and harm in a story.
 
+use seedbed_text::words::plural;
 use seedbed_checkers::checkers::dataflow::request_of;
 use seedbed_encoding::Format;
-use seedbed_report::text::plural;
 use seedbed_services::{Damage, DamageKind, Failure, JobKind, Note, Redelivery, Target};
 use seedbed_sim::NodeId;
 use seedbed_view::view::marks::{Mark, Sign};

@@ -4,6 +4,7 @@
 
 use std::cell::LazyCell;
 
+use seedbed_checkers::checkers::Support;
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::dataflow::{DERIVED_DATA, Finding, STALE_READ, excerpt};
 use seedbed_checkers::checkers::story::shorten;
@@ -15,7 +16,6 @@ use seedbed_sim::{Instant, NodeId, RequestId};
 
 use super::keys::KeyHistory;
 use super::{CheckResult, Clue, Facts, how_to_accept};
-use crate::families::checks::Support;
 
 /// A store at the end of a run.
 struct Side<'a> {

@@ -37,20 +37,21 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::dataflow::{
     Finding, LOST_EFFECT, LOST_MESSAGE, LOST_RECORD, LOST_UPDATE, REPEATED_EFFECT, UNFINISHED_WORK,
     excerpt, operation_of,
 };
-use seedbed_checkers::checkers::{Judgement, Question};
+use seedbed_checkers::checkers::{Judgement, Question, Support};
 use seedbed_checkers::history::{History, Operation, Value};
-use seedbed_checkers::measures::{Loss, grouped, plural};
+use seedbed_checkers::measures::Loss;
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_services::{Activity, Encoded, Fact, Note, Place, Receiver, Settings};
 use seedbed_sim::{Instant, NodeId, RequestId, Span};
 
 use crate::cluster::JournalEntry;
-use crate::families::checks::{FinishedRun, Support};
+use crate::families::checks::FinishedRun;
 
 /// The name of the check for stores that get the same updates and end with different ones.
 pub(super) const CONVERGENCE: &str = "convergence";

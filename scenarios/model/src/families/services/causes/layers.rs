@@ -1,7 +1,7 @@
 //! Explains a violation with the events of another layer: a failover, or an interrupted handler.
 
+use seedbed_text::words::plural;
 use seedbed_checkers::checkers::dataflow::Finding;
-use seedbed_checkers::measures::plural;
 use seedbed_layers::LowerConfig;
 use seedbed_ordered::SortSlice;
 use seedbed_services::{Note, Place, Target};

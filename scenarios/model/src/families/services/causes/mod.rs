@@ -8,11 +8,11 @@ mod layers;
 mod losses;
 mod outages;
 
+use seedbed_text::words::plural;
 use seedbed_checkers::checkers::dataflow::{
     DECODING_ERROR, LOST_FIELD, RECOVERY, STUCK_CONSUMER, request_of,
 };
 use seedbed_ordered::SortedSet;
-use seedbed_report::text::plural;
 use seedbed_services::{DamageKind, Failure, Note, Place, Redelivery, Settings};
 use seedbed_sim::{EventId, Instant, NodeId, RequestId};
 use seedbed_text::{Piece, Text, text};
