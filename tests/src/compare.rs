@@ -9,7 +9,7 @@ use crate::runs;
 /// Describes the first event at which the traces of two runs differ, or returns `None` if they are
 /// identical. Both runs must have been opened with
 /// [`Keep::Everything`](seedbed_session::Keep).
-pub fn first_difference(one: &Session, other: &Session) -> Option<String> {
+pub(crate) fn first_difference(one: &Session, other: &Session) -> Option<String> {
     let (mut ones, mut others) = (one.trace(), other.trace());
     let tell = |line: Option<&LogLine>| match line {
         Some(line) => format!(

@@ -7,7 +7,7 @@ use seedbed_model::file::Scenario;
 use crate::runs;
 
 /// The number of faults.
-pub const FAULTS: u64 = 20;
+pub(crate) const FAULTS: u64 = 20;
 
 const CLUSTER: &str = r#"
 schema = 1

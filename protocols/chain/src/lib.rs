@@ -151,6 +151,7 @@ pub use message::{Beat, Message, Report, Timer};
 pub use node::Node;
 use node::{Cx, Handled};
 pub use note::Note;
-pub use replica::{Replica, UNACKNOWLEDGED_MAX};
+pub use replica::Replica;
+pub(crate) use replica::UNACKNOWLEDGED_MAX;
 pub use settings::SETTINGS;
 pub use settings::Settings;

@@ -52,7 +52,7 @@ impl Role {
     }
 
     /// Returns whether this role acknowledges writes.
-    pub fn is_tail(self) -> bool {
+    pub(crate) fn is_tail(self) -> bool {
         matches!(self, Self::Tail | Self::Alone)
     }
 }
@@ -85,7 +85,7 @@ impl Chain {
     }
 
     /// Returns the role of `member` in this chain.
-    pub fn role_of(&self, member: Member) -> Role {
+    pub(crate) fn role_of(&self, member: Member) -> Role {
         match self.index_of(member) {
             None => Role::Outside,
             Some(0) if self.members.len() == 1 => Role::Alone,
@@ -96,7 +96,7 @@ impl Chain {
     }
 
     /// Returns whether `node` is in the chain, regardless of its disk.
-    pub fn has_node(&self, node: NodeId) -> bool {
+    pub(crate) fn has_node(&self, node: NodeId) -> bool {
         self.members.iter().any(|it| it.node == node)
     }
 

@@ -24,7 +24,7 @@ use seedbed_storage::{EngineError, Milestones};
 
 /// The maximum number of entries in flight along the chain. Further writes are rejected as
 /// overloaded.
-pub const UNACKNOWLEDGED_MAX: u64 = 4096;
+pub(crate) const UNACKNOWLEDGED_MAX: u64 = 4096;
 
 /// A node that stores the data in a chain.
 #[derive(Clone)]

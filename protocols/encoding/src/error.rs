@@ -79,7 +79,7 @@ impl Error {
 
     /// Declares that the input was a schema's file. An error in another file is unchanged.
     #[must_use]
-    pub fn in_file(mut self, file: &SourceFile) -> Self {
+    pub(crate) fn in_file(mut self, file: &SourceFile) -> Self {
         match &self.place {
             Place::Input(range) => self.0.place = Place::Source(file.clone(), range.clone()),
             Place::Value => self.0.place = Place::Source(file.clone(), 0..0),

@@ -9,7 +9,7 @@ use crate::text::explicit::is_misread;
 use crate::value::{Path, Step, Value};
 
 /// The deepest nesting of values and types. Protobuf's libraries have the same limit.
-pub const DEPTH_MAX: usize = 100;
+pub(crate) const DEPTH_MAX: usize = 100;
 
 /// The most memory that the annotations of one input may take. Later bytes get none.
 const ANNOTATION_BYTES_MAX: usize = 64 << 20;

@@ -256,7 +256,7 @@ impl Settings {
     ///
     /// # Panics
     /// Panics if any key would be left without a replica. See [`copy_counts`](Self::copy_counts).
-    pub fn clusters(&self) -> Clusters {
+    pub(crate) fn clusters(&self) -> Clusters {
         Clusters::new(self)
     }
 
@@ -272,7 +272,7 @@ impl Settings {
     }
 
     /// Returns the site of a replica.
-    pub fn site_of(&self, replica: NodeId) -> u32 {
+    pub(crate) fn site_of(&self, replica: NodeId) -> u32 {
         self.sites[replica.index()]
     }
 }

@@ -132,7 +132,7 @@ impl Ring {
     }
 
     /// Returns the segment that contains `key`.
-    pub fn segment_of(&self, key: &[u8]) -> Segment {
+    pub(crate) fn segment_of(&self, key: &[u8]) -> Segment {
         self.segment_at(KeyHash::of(key))
     }
 
@@ -148,7 +148,7 @@ impl Ring {
     }
 
     /// Returns the nodes that stand in for a segment's unreachable replicas, in order.
-    pub fn fallbacks(&self, segment: Segment) -> &[NodeId] {
+    pub(crate) fn fallbacks(&self, segment: Segment) -> &[NodeId] {
         &self.fallbacks[segment.0 as usize]
     }
 
@@ -172,14 +172,14 @@ impl Ring {
     }
 
     /// Returns the segments that a node replicates.
-    pub fn segments_of(&self, node: NodeId) -> impl Iterator<Item = Segment> + '_ {
+    pub(crate) fn segments_of(&self, node: NodeId) -> impl Iterator<Item = Segment> + '_ {
         let segments = self.segments.get(node.index());
         segments.map_or(&[][..], Vec::as_slice).iter().copied()
     }
 
     /// Returns the ranges that a segment covers, in thousandths of the ring. The first segment also
     /// covers the range after the last token.
-    pub fn extents(&self, segment: Segment) -> Vec<(u64, u64)> {
+    pub(crate) fn extents(&self, segment: Segment) -> Vec<(u64, u64)> {
         let thousandth = |hash: u64| ((u128::from(hash) * 1000) >> 64) as u64;
         let end = |index: usize| self.tokens.0.get(index).map(|(end, _)| thousandth(*end));
         let index = segment.0 as usize;

@@ -104,7 +104,7 @@ pub(super) fn replicas_on(rings: &[Ring], segment: Segment) -> Cow<'_, [NodeId]>
 
 /// All rings of a cluster, and the leader of each change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rings {
+pub(crate) struct Rings {
     /// The initial ring, followed by the ring after each change.
     rings: Vec<Ring>,
     /// All replicas that are members at some point during the run.
@@ -141,7 +141,7 @@ impl Rings {
     }
 
     /// Returns the segment that contains `key`, which is the same on all rings.
-    pub fn segment_of(&self, key: &[u8]) -> Segment {
+    pub(crate) fn segment_of(&self, key: &[u8]) -> Segment {
         self.rings[0].segment_of(key)
     }
 
@@ -150,7 +150,7 @@ impl Rings {
     }
 
     /// Returns the final ring, after all changes.
-    pub fn last(&self) -> &Ring {
+    pub(crate) fn last(&self) -> &Ring {
         self.rings.last().expect("there is one")
     }
 

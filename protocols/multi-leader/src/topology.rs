@@ -169,7 +169,7 @@ impl Topology {
     }
 
     /// Returns the replicas that send changes to `receiver` at `time`.
-    pub fn senders(&self, receiver: NodeId, time: Span) -> BTreeSet<NodeId> {
+    pub(crate) fn senders(&self, receiver: NodeId, time: Span) -> BTreeSet<NodeId> {
         let links = self.at(time);
         let senders = links.neighbors_directed(index(receiver), Direction::Incoming);
         senders.map(node).collect()

@@ -150,7 +150,7 @@ impl Settings {
     }
 
     /// Returns the data nodes that own the initial partitions.
-    pub fn founders(&self) -> Vec<NodeId> {
+    pub(crate) fn founders(&self) -> Vec<NodeId> {
         let nodes = (0..self.node_count).map(NodeId);
         nodes
             .filter(|it| !self.routers.contains(it) && !self.joining.contains(it))

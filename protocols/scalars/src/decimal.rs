@@ -112,7 +112,7 @@ impl Decimal {
 
     /// Converts a real number: exactly if it is whole, and otherwise to the shortest decimal that
     /// rounds to it. Returns `None` if that has too many digits.
-    pub fn of_real(real: f64) -> Option<Self> {
+    pub(crate) fn of_real(real: f64) -> Option<Self> {
         if real.fract() == 0.0 {
             Self::new(real as i128, 0)
         } else {

@@ -74,7 +74,7 @@ impl Body {
 
 impl Operation {
     /// Returns the operation without its conditions.
-    pub fn unguarded(&self) -> &Self {
+    pub(crate) fn unguarded(&self) -> &Self {
         match self {
             Self::Guarded(it) => &it.access,
             _ => self,

@@ -41,7 +41,7 @@ const FIRST_REQUEST: u8 = b'f';
 
 /// A shard of a store.
 #[derive(Clone)]
-pub struct StoreNode {
+pub(crate) struct StoreNode {
     pub(super) system: Arc<System>,
     index: usize,
     pub(super) durable: Durable,

@@ -162,7 +162,7 @@ pub use clients::token_store::TokenStore;
 pub use elections::{handover, parking, voting as election};
 pub use node::Node;
 pub use reads::long_reads;
-pub use reads::waiting::WAITING_READS_MAX;
+pub(crate) use reads::waiting::WAITING_READS_MAX;
 pub use replica::Replica;
 pub use settings::{
     ARBITER, Acknowledgement, Apply, ArbiterConfig, Arbitration, Cascade, Choice, Choose,

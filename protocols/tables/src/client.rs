@@ -20,7 +20,7 @@ use seedbed_base::replication::log::Call;
 use seedbed_base::replication::node_role::NodeRole;
 
 /// The maximum number of open calls. Further calls fail as overloaded.
-pub const OPEN_CALLS_MAX: usize = 1024;
+pub(crate) const OPEN_CALLS_MAX: usize = 1024;
 
 /// A client of replicated tables. It sends each call only once, so the outcome of a lost call is
 /// *info* (unknown).

@@ -14,7 +14,7 @@ use super::statement::{
 use super::store::{Failure, Transaction, counting, refuse};
 
 /// The maximum number of rows that a `SELECT` returns.
-pub const ANSWER_ROWS_MAX: usize = 10_000;
+pub(crate) const ANSWER_ROWS_MAX: usize = 10_000;
 
 /// The exclusive upper bound of `RAND()`.
 const RANDOM_END: u64 = 1_000_000;

@@ -14,7 +14,7 @@ use seedbed_base::replication::log::{Call, LogIndex};
 use seedbed_storage::{EngineError, Lsn};
 
 /// The maximum number of unacknowledged transactions sent to a follower.
-pub const WINDOW: u64 = 1024;
+pub(crate) const WINDOW: u64 = 1024;
 /// The maximum number of transactions in one message.
 const BATCH: usize = 256;
 /// The maximum size in bytes of the transactions in one message. The first transaction is always

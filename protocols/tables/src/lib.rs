@@ -97,10 +97,11 @@ pub mod triggers;
 #[cfg(test)]
 mod tests;
 
-pub use client::{Client, OPEN_CALLS_MAX};
+pub use client::Client;
+pub(crate) use client::OPEN_CALLS_MAX;
 pub use config::{ClientConfig, Config, Planted, ReplicaConfig, Routing};
 pub use kind::{LogKind, Unsafe};
-pub use leader::WINDOW;
+pub(crate) use leader::WINDOW;
 pub use message::{Message, Timer};
 pub use node::Node;
 pub use note::Note;

@@ -50,10 +50,10 @@ use seedbed_storage::{
 
 /// The name of the table that `get`, `put` and `delete` use. It always exists, and statements can
 /// also use it.
-pub const KEYS_TABLE: &str = "keys";
+pub(crate) const KEYS_TABLE: &str = "keys";
 
 /// The maximum length of a text in a unique column, in bytes.
-pub const UNIQUE_BYTES_MAX: usize = 32 * 1024;
+pub(crate) const UNIQUE_BYTES_MAX: usize = 32 * 1024;
 
 const HEAP: u8 = b'h';
 const INDEX: u8 = b'i';

@@ -31,7 +31,7 @@ use super::statement::{Conflict, Name, Schema, Trigger, parse};
 use super::store::{Failure, Transaction, refuse};
 
 /// The time that a trigger takes per row.
-pub const TRIGGER_TIME: Span = Span::from_micros(10);
+pub(crate) const TRIGGER_TIME: Span = Span::from_micros(10);
 
 /// A summary of the trigger activity in a transaction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -224,13 +224,13 @@ impl Settings {
     }
 
     /// Returns the replica that issues timestamps, if timestamps come from an oracle.
-    pub fn oracle(&self) -> Option<NodeId> {
+    pub(crate) fn oracle(&self) -> Option<NodeId> {
         let is_used = self.timestamp_source() == Timestamps::Oracle;
         is_used.then(|| self.coordinator.unwrap_or(NodeId(0)))
     }
 
     /// Returns whether writes take their locks only when the transaction commits.
-    pub fn is_optimistic(&self) -> bool {
+    pub(crate) fn is_optimistic(&self) -> bool {
         let is_percolator = self.commit == Commit::Percolator && !self.splits.is_empty();
         self.isolation.is_snapshot()
             && (is_percolator || self.conflicts == Conflicts::FirstCommitterWins)

@@ -101,7 +101,7 @@ impl Program {
     }
 
     /// Returns whether the transaction neither writes nor locks for update.
-    pub fn is_read_only(&self) -> bool {
+    pub(crate) fn is_read_only(&self) -> bool {
         !self.commands().any(|(_, command)| command.is_exclusive())
     }
 

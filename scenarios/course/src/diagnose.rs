@@ -86,7 +86,7 @@ type Handout = (String, Vec<(&'static str, String)>);
 
 impl DiagnosisExercise {
     /// The file in which the learner answers.
-    pub const ANSWER_FILE: &str = "answer.toml";
+    pub(crate) const ANSWER_FILE: &str = "answer.toml";
 
     /// Returns the underlying exercise, for its number, names and hints.
     pub const fn texts(&self) -> &Exercise {

@@ -74,7 +74,7 @@ use lines::Lines;
 pub const SCHEMA: u64 = seedbed_checkers::history::SCHEMA;
 
 /// The maximum length of a line or operation, in bytes.
-pub const PIECE_BYTES_MAX: usize = 64 * 1024 * 1024;
+pub(crate) const PIECE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// An error in a file, with its position. It is boxed because it is large and rare.
 pub type ImportError = Box<Diagnostic>;

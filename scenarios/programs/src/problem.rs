@@ -55,19 +55,19 @@ pub enum Problem {
 
 impl Problem {
     /// The CPU time after which the exact tier interrupts a thread.
-    pub const SPIN_SECS: u64 = 1;
+    pub(crate) const SPIN_SECS: u64 = 1;
     /// The CPU time after which a program that neither waits nor writes is killed.
-    pub const LOOP_SECS: u64 = 3;
+    pub(crate) const LOOP_SECS: u64 = 3;
     /// The CPU time after which a program that is hardly ever idle is killed.
-    pub const BUSY_SECS: u64 = 5;
+    pub(crate) const BUSY_SECS: u64 = 5;
     /// The most lines that a node may write in one second of its time, on both streams together.
-    pub const FLOOD_LINES: usize = 100_000;
+    pub(crate) const FLOOD_LINES: usize = 100_000;
     /// The most bytes that a node may write in one second of its time, on both streams together.
-    pub const FLOOD_BYTES: usize = 64 << 20;
+    pub(crate) const FLOOD_BYTES: usize = 64 << 20;
     /// The length of the longest line.
-    pub const LINE_BYTES: usize = 8 << 20;
+    pub(crate) const LINE_BYTES: usize = 8 << 20;
     /// The most input that may wait for a node to read it.
-    pub const UNREAD_BYTES: usize = 16 << 20;
+    pub(crate) const UNREAD_BYTES: usize = 16 << 20;
 
     /// Returns whether the program is no longer running.
     pub fn is_fatal(&self) -> bool {

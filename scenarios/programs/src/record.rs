@@ -121,7 +121,7 @@ impl Record {
     }
 
     /// Returns an empty record without a program. Every step gives [`Problem::NotRecorded`].
-    pub fn without_program(tier: Tier) -> Self {
+    pub(crate) fn without_program(tier: Tier) -> Self {
         Self {
             tier,
             program: None,
@@ -198,7 +198,7 @@ impl Record {
     /// Gives a new instance the first `count` inputs of the first node, and returns whether any
     /// output differs from the record. This notices randomness that the exact tier cannot see, such
     /// as a processor's own. Without a program in that tier, it returns `false`.
-    pub fn differs_when_repeated(&self, count: usize) -> bool {
+    pub(crate) fn differs_when_repeated(&self, count: usize) -> bool {
         let paths = self.tree().first_paths();
         let differs = |(program, path): (Arc<dyn Program>, &Vec<usize>)| {
             self.differs_on(&*program, &path[..count.min(path.len())])

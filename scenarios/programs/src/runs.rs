@@ -98,7 +98,7 @@ impl RecordCache {
 
 impl Record {
     /// Returns the number of known steps.
-    pub fn step_count(&self) -> usize {
+    pub(crate) fn step_count(&self) -> usize {
         self.tree().steps.len()
     }
 

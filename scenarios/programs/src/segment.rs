@@ -29,7 +29,7 @@ impl Network {
     }
 
     /// Returns the index of the node that an address leads to from this one.
-    pub fn node_at(self, address: Ipv4Addr) -> Option<u32> {
+    pub(crate) fn node_at(self, address: Ipv4Addr) -> Option<u32> {
         if address == Ipv4Addr::LOCALHOST || address.is_unspecified() {
             return Some(self.index);
         }

@@ -254,7 +254,7 @@ impl Play {
     }
 
     /// Returns whether the run is over.
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         self.lifecycle.ending().is_some()
     }
 

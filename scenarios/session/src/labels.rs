@@ -54,7 +54,7 @@ impl NodeLabels {
 
     /// Returns the label of the node called `name` at the moment `at`. An unknown name is returned
     /// unchanged.
-    pub fn label_of<'a>(&'a self, name: &'a str, at: Instant) -> &'a str {
+    pub(crate) fn label_of<'a>(&'a self, name: &'a str, at: Instant) -> &'a str {
         self.texts.at(name, at)
     }
 

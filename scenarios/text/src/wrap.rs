@@ -82,7 +82,7 @@ pub fn words(text: &str, joins: fn(&str, &str) -> bool) -> Vec<String> {
 }
 
 /// Returns whether a word is the unit of a displayed time.
-pub fn is_time_unit(word: &str) -> bool {
+pub(crate) fn is_time_unit(word: &str) -> bool {
     matches!(word, "d" | "h" | "min" | "s" | "ms" | "µs" | "ns")
 }
 

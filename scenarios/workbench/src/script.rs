@@ -93,7 +93,7 @@ impl Script {
     }
 
     /// Returns the source text of one of the statements.
-    pub fn text_of(&self, statement: &Statement) -> &str {
+    pub(crate) fn text_of(&self, statement: &Statement) -> &str {
         &self.text[statement.span()]
     }
 

@@ -98,12 +98,12 @@ impl<K, V> SortedMap<K, V> {
         Some((key, value))
     }
 
-    pub fn last_key_value(&self) -> Option<(&K, &V)> {
+    pub(crate) fn last_key_value(&self) -> Option<(&K, &V)> {
         let (key, value) = self.chunks.last()?.last()?;
         Some((key, value))
     }
 
-    pub fn first_entry(&mut self) -> Option<OccupiedEntry<'_, K, V>> {
+    pub(crate) fn first_entry(&mut self) -> Option<OccupiedEntry<'_, K, V>> {
         let at = Position::FIRST;
         (self.len > 0).then_some(OccupiedEntry { map: self, at })
     }
@@ -468,11 +468,11 @@ impl<'a, K, V> OccupiedEntry<'a, K, V> {
         &mut self.map.entry_at_mut(self.at).1
     }
 
-    pub fn into_mut(self) -> &'a mut V {
+    pub(crate) fn into_mut(self) -> &'a mut V {
         &mut self.map.entry_at_mut(self.at).1
     }
 
-    pub fn remove_entry(self) -> (K, V) {
+    pub(crate) fn remove_entry(self) -> (K, V) {
         self.map.remove_at(self.at)
     }
 

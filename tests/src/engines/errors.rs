@@ -48,7 +48,7 @@ enum OperationClass {
 
 /// A disk whose n-th operation fails.
 #[derive(Clone, Debug)]
-pub struct FaultyDisk {
+pub(crate) struct FaultyDisk {
     disk: SimDisk,
     trouble: Trouble,
     lasting: Lasting,
@@ -67,7 +67,7 @@ impl FaultyDisk {
     }
 
     /// Returns whether an operation has failed.
-    pub fn has_struck(&self) -> bool {
+    pub(crate) fn has_struck(&self) -> bool {
         self.count >= self.at
     }
 

@@ -89,7 +89,7 @@ impl Canvas<'_> {
     }
 
     /// Sets one cell, which must be on the screen.
-    pub fn glyph(&mut self, x: u16, y: u16, glyph: &str, tint: Tint) {
+    pub(crate) fn glyph(&mut self, x: u16, y: u16, glyph: &str, tint: Tint) {
         self.buffer[(x, y)]
             .set_symbol(glyph)
             .set_style(self.theme.style(tint));
@@ -114,7 +114,7 @@ impl Canvas<'_> {
     }
 
     /// Makes a row of an area clickable.
-    pub fn on_row(&mut self, area: Rect, row: u16, target: Target) {
+    pub(crate) fn on_row(&mut self, area: Rect, row: u16, target: Target) {
         self.targets.push((layout::row(area, row), target));
     }
 

@@ -72,7 +72,7 @@ pub fn screen(model: &Model) -> Buffer {
 }
 
 /// Returns the clickable areas of the screen.
-pub fn targets(model: &Model) -> Vec<(Rect, Target)> {
+pub(crate) fn targets(model: &Model) -> Vec<(Rect, Target)> {
     draw(model, &mut Buffer::empty(model.size.area()))
 }
 
@@ -110,7 +110,7 @@ pub fn picture_cells(model: &Model) -> Buffer {
 
 /// Returns the full text of the open page or, if no page is open, the visible text of the focused
 /// panel.
-pub fn focused_text(model: &Model) -> String {
+pub(crate) fn focused_text(model: &Model) -> String {
     let text = match model.page() {
         Some(page) => page.lay_out(model).0.to_text(),
         None => {

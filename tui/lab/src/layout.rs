@@ -70,13 +70,13 @@ pub const SMALLEST: Size = Size {
 };
 
 /// The minimum screen width at which panels are placed side by side.
-pub const WIDE: u16 = 100;
+pub(crate) const WIDE: u16 = 100;
 
 /// The number of columns that the lag chart and the timeline reserve for names.
-pub const GUTTER: u16 = 17;
+pub(crate) const GUTTER: u16 = 17;
 
 /// The default width of a row's left panel, as a percentage of the row.
-pub const LEFT_PERCENT: u16 = 62;
+pub(crate) const LEFT_PERCENT: u16 = 62;
 
 /// The panels in each row, from top to bottom.
 const ROWS: [&[PanelId]; 8] = [
@@ -97,7 +97,7 @@ const BY_NEED: [PanelId; 9] = [
 
 /// The three parts of every screen.
 #[derive(Clone, Copy, Debug)]
-pub struct Regions {
+pub(crate) struct Regions {
     /// The title and, in the lab, the status line and the tabs.
     pub header: Rect,
     /// The panels or the catalog.
@@ -115,7 +115,7 @@ pub struct LabLayout {
 
 impl LabLayout {
     /// Returns the visible panels and their areas.
-    pub fn panels(&self) -> impl Iterator<Item = (PanelId, Rect)> {
+    pub(crate) fn panels(&self) -> impl Iterator<Item = (PanelId, Rect)> {
         self.rows.iter().flatten().copied()
     }
 
@@ -132,7 +132,7 @@ impl LabLayout {
     }
 
     /// Returns the index of the row that contains a panel.
-    pub fn row_of(&self, panel: PanelId) -> Option<usize> {
+    pub(crate) fn row_of(&self, panel: PanelId) -> Option<usize> {
         self.rows
             .iter()
             .position(|row| row.iter().any(|(id, _)| *id == panel))
@@ -153,7 +153,7 @@ impl Size {
 
 /// Divides the screen into regions. A screen that is too small is laid out at the minimum size, but
 /// is not drawn.
-pub fn regions(model: &Model) -> Regions {
+pub(crate) fn regions(model: &Model) -> Regions {
     match &model.lab {
         // A page also gets the room of the sentence.
         Some(lab) if lab.lesson.is_shown && model.page().is_some() => divide(model, 1, 2),
@@ -256,12 +256,12 @@ fn story_height(model: &Model, lab: &Lab, guest: Option<PanelId>) -> u16 {
 }
 
 /// Returns the first permanent panel, ignoring any temporarily opened panel.
-pub fn first_panel(model: &Model, lab: &Lab) -> PanelId {
+pub(crate) fn first_panel(model: &Model, lab: &Lab) -> PanelId {
     arrange(model, lab, None).rows[0][0].0
 }
 
 /// Lays out the permanent panels and an optional temporarily opened panel, `guest`.
-pub fn arrange(model: &Model, lab: &Lab, guest: Option<PanelId>) -> LabLayout {
+pub(crate) fn arrange(model: &Model, lab: &Lab, guest: Option<PanelId>) -> LabLayout {
     let body = divide(model, LAB_HEADER, 2).body;
     let (body, story) = split_top(body, body.height - story_height(model, lab, guest));
     let space = Space {
@@ -406,7 +406,7 @@ fn group(panels: &[PanelId], leading: Option<PanelId>, is_wide: bool) -> Vec<Vec
 
 /// Returns `panel`, or the panel that replaces it. If the cluster has no followers, the protocol's
 /// panel replaces the lag chart.
-pub fn available(panel: PanelId, lab: &Lab) -> PanelId {
+pub(crate) fn available(panel: PanelId, lab: &Lab) -> PanelId {
     if panel == Lag && !lab.has_followers() {
         Sections
     } else {
@@ -458,7 +458,7 @@ pub fn split_left(area: Rect, percent: u16) -> (Rect, Rect) {
 }
 
 /// Returns an area without its first `columns` columns.
-pub fn indented(area: Rect, columns: u16) -> Rect {
+pub(crate) fn indented(area: Rect, columns: u16) -> Rect {
     let columns = columns.min(area.width);
     Rect::new(area.x + columns, area.y, area.width - columns, area.height)
 }

@@ -15,11 +15,12 @@ mod time;
 pub use pattern::Pattern;
 pub(crate) use seedbed_text::layout::{fit, width};
 pub(crate) use seedbed_view::view::ticks::short;
-pub use time::{HOUR_NANOS, exact_millis, millis, parse_span};
+pub use time::{millis, parse_span};
+pub(crate) use time::{HOUR_NANOS, exact_millis};
 pub(crate) use time::{clock, moment, with_short_times};
 
 /// Returns the line with its control characters escaped.
-pub fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {
+pub(crate) fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {
     let pieces = line.spans.iter();
     let pieces = pieces.map(|it| Piece::styled(visible::line(&it.content), it.style));
     let mut written_out = Line::from(pieces.collect::<Vec<_>>());

@@ -205,7 +205,7 @@ impl FromStr for Theme {
 }
 
 /// Returns the glyph, word and tint for a node's state.
-pub fn node_state(state: NodeState) -> (&'static str, &'static str, Tint) {
+pub(crate) fn node_state(state: NodeState) -> (&'static str, &'static str, Tint) {
     match state {
         NodeState::Up => ("●", "up", Tint::Good),
         NodeState::Starting => ("◌", "starting", Tint::Doubtful),
@@ -215,7 +215,7 @@ pub fn node_state(state: NodeState) -> (&'static str, &'static str, Tint) {
 }
 
 /// Returns the glyph, word and tint for an operation's state.
-pub fn operation_state(state: OperationState) -> (&'static str, &'static str, Tint) {
+pub(crate) fn operation_state(state: OperationState) -> (&'static str, &'static str, Tint) {
     match state {
         OperationState::Open => ("…", "open", Tint::Dim),
         OperationState::Ok => ("✓", "ok", Tint::Good),

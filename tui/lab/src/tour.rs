@@ -16,7 +16,7 @@ pub struct Step {
 }
 
 /// The steps of the tour, in order.
-pub const STEPS: [Step; 6] = [
+pub(crate) const STEPS: [Step; 6] = [
     Step {
         text: "Every scenario asks a question. Press n to go from one moment of the run to the next, up to the answer.",
         action: Some(Action::Time(TimeAction::NextAnomaly)),
@@ -45,7 +45,7 @@ pub const STEPS: [Step; 6] = [
 
 /// Returns the step that follows an action. The user may skip ahead. Returns `None` to end the tour
 /// if the action changes the run, because the tour would no longer match the run.
-pub fn step_after(step: usize, action: Action) -> Option<usize> {
+pub(crate) fn step_after(step: usize, action: Action) -> Option<usize> {
     let action = match action {
         // Any of the scenario's suggestions fixes the anomaly.
         Action::Suggestion(_) => Action::Suggestion(0),

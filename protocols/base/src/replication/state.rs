@@ -59,7 +59,7 @@ use seedbed_storage::{
 };
 
 /// The maximum length of a user key in bytes, which is one less than the engine's limit.
-pub const USER_KEY_BYTES_MAX: usize = KEY_BYTES_MAX - 1;
+pub(crate) const USER_KEY_BYTES_MAX: usize = KEY_BYTES_MAX - 1;
 
 /// The maximum number of entries that recovery applies in one engine write.
 const REPLAY_BATCH: usize = 256;

@@ -73,7 +73,7 @@ impl<V: Clone + Ord> VectorVersions<V> {
     }
 
     /// Returns the number of values. More than one indicates a conflict.
-    pub fn sibling_count(&self) -> usize {
+    pub(crate) fn sibling_count(&self) -> usize {
         self.versions.len()
     }
 

@@ -21,7 +21,7 @@ use crate::schema::{Schema, Typed};
 use crate::value::Value;
 
 /// The largest size of a compressed block after decompression.
-pub const BLOCK_BYTES_MAX: usize = 64 << 20;
+pub(crate) const BLOCK_BYTES_MAX: usize = 64 << 20;
 
 /// The size at which the writer ends a block. It is also Java's default.
 const BLOCK_BYTES_TARGET: usize = 64_000;

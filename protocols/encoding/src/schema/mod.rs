@@ -413,7 +413,7 @@ impl<'a> Typed<'a> {
 
 impl Type {
     /// Creates the type of a signed integer with Protobuf's plain encoding.
-    pub const fn signed(bits: u8) -> Self {
+    pub(crate) const fn signed(bits: u8) -> Self {
         Self::Int(IntType {
             bits,
             signed: true,
@@ -422,7 +422,7 @@ impl Type {
     }
 
     /// Returns the type without its logical type.
-    pub fn underlying(&self) -> &Self {
+    pub(crate) fn underlying(&self) -> &Self {
         match self {
             Self::Logical(_, underlying) => underlying,
             other => other,
@@ -430,7 +430,7 @@ impl Type {
     }
 
     /// Calls `visit` with the position of each definition that the type names directly.
-    pub fn visit_names(&self, visit: &mut dyn FnMut(usize)) {
+    pub(crate) fn visit_names(&self, visit: &mut dyn FnMut(usize)) {
         match self {
             Self::Named(position) => visit(*position),
             Self::List(inner) | Self::Set(inner) | Self::Logical(_, inner) => {

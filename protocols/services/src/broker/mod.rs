@@ -63,7 +63,7 @@ pub struct Backlog {
 
 /// A broker.
 #[derive(Clone)]
-pub struct BrokerNode {
+pub(crate) struct BrokerNode {
     topics: Topics,
     groups: Vec<Group>,
     sources: Vec<capture::Source>,

@@ -44,7 +44,7 @@ use seedbed_storage::EngineError;
 pub use crate::settings::{Keep, Retention};
 
 /// How long a copy is kept when its recipient stops responding.
-pub const COPY_PATIENCE: Span = Span::from_secs(5);
+pub(crate) const COPY_PATIENCE: Span = Span::from_secs(5);
 
 impl Retention {
     /// Returns the position up to which the log may be dropped, given that the replica needs the

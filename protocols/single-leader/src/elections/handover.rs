@@ -46,11 +46,11 @@ use seedbed_base::replication::log::Epoch;
 pub use crate::settings::Switchover;
 
 /// The time allowed for the follower to catch up, in heartbeat intervals.
-pub const HEARTBEATS_MAX: u64 = 10;
+pub(crate) const HEARTBEATS_MAX: u64 = 10;
 
 /// The maximum number of requests that are held back during a handover. Further requests are
 /// rejected.
-pub const KEPT_MAX: usize = 4096;
+pub(crate) const KEPT_MAX: usize = 4096;
 
 /// The state of a handover in progress, kept until another replica leads.
 #[derive(Clone, Debug)]

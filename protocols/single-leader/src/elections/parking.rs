@@ -52,10 +52,10 @@ use seedbed_storage::{Change, EngineError};
 pub use crate::settings::Rewound;
 
 /// The name of the file that holds parked writes.
-pub const FILE_NAME: &str = "parked.log";
+pub(crate) const FILE_NAME: &str = "parked.log";
 
 /// The maximum amount of data that a replica parks.
-pub const PARKED_MAX: Limit = Limit {
+pub(crate) const PARKED_MAX: Limit = Limit {
     entries: 4_096,
     bytes: 1 << 20,
 };

@@ -61,7 +61,7 @@ use seedbed_base::replication::log::Call;
 pub use crate::settings::LongReads;
 
 /// The maximum number of long reads that can be open at one replica.
-pub const LONG_READS_MAX: usize = 64;
+pub(crate) const LONG_READS_MAX: usize = 64;
 
 impl Core {
     /// Starts a long read for a client. `takes` is the duration of the read.

@@ -53,7 +53,7 @@ use seedbed_base::replication::log::{Call, Epoch};
 pub use crate::settings::Reads;
 
 /// The maximum clock drift under which leases are safe, in parts per million.
-pub const CLOCK_ERROR_PPM_MAX: u32 = 100_000;
+pub(crate) const CLOCK_ERROR_PPM_MAX: u32 = 100_000;
 
 /// A read that is waiting for a confirmation round. At most [`WAITING_READS_MAX`] reads can wait,
 /// and further reads are refused.

@@ -12,7 +12,7 @@ use crate::types::{Message, Note, ReadAfter, Timer};
 
 /// The maximum number of reads that can wait at one replica. Further reads immediately get a
 /// response saying that the replica is behind.
-pub const WAITING_READS_MAX: usize = 1024;
+pub(crate) const WAITING_READS_MAX: usize = 1024;
 
 /// The reads that are waiting at a replica. They are lost in a crash, and their clients then retry.
 #[derive(Clone, Debug, Default)]

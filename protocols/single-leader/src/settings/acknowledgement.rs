@@ -89,7 +89,7 @@ use seedbed_base::replication::log::LogIndex;
 
 /// The maximum number of entries that may await confirmation from followers. Further writes are
 /// rejected as overloaded.
-pub const UNACKNOWLEDGED_MAX: u64 = 4096;
+pub(crate) const UNACKNOWLEDGED_MAX: u64 = 4096;
 
 /// The policy for acknowledging a write once it is durable on the leader's disk. See the
 /// [module](self).

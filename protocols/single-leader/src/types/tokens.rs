@@ -58,7 +58,7 @@ impl Tokens {
 
     /// Returns the maximum number of bytes that wrapping adds to a value, for the given number of
     /// groups.
-    pub const fn wrapping_bytes(groups: usize) -> usize {
+    pub(crate) const fn wrapping_bytes(groups: usize) -> usize {
         groups * POSITION_BYTES + COUNT_BYTES
     }
 }

@@ -5,7 +5,7 @@ use crate::frame::FileKind;
 use crate::pages::{PageNo, Root};
 
 /// The header fields that identify the page file.
-pub const TREE_KIND: FileKind = FileKind {
+pub(crate) const TREE_KIND: FileKind = FileKind {
     magic: *b"seedbtre",
     version: 1,
     name: "a page B-tree",

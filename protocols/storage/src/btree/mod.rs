@@ -128,7 +128,7 @@ use super::{
     check_batch,
 };
 
-pub use self::header::TREE_KIND;
+pub(crate) use self::header::TREE_KIND;
 pub(crate) use self::salvage::salvage;
 pub use self::segments::LOG_KIND;
 
@@ -176,7 +176,7 @@ struct SnapshotState {
 
 /// The page B-tree engine. See the [module](self) documentation.
 #[derive(Clone, Debug)]
-pub struct BTreeEngine {
+pub(crate) struct BTreeEngine {
     store: Store,
     checkpoints: Checkpoints,
     snapshots: Snapshots<SnapshotState>,
@@ -187,7 +187,7 @@ pub struct BTreeEngine {
 impl BTreeEngine {
     /// Opens or creates the engine's files and runs recovery. All recovered data is durable when
     /// this function returns.
-    pub fn open(
+    pub(crate) fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
     ) -> Result<(Self, Recovery), EngineError> {
@@ -209,7 +209,7 @@ impl BTreeEngine {
     /// # Errors
     /// Returns [`EngineError::BulkLoad`] and leaves the engine unchanged if the engine is not empty
     /// or the keys are not ascending.
-    pub fn bulk_load(
+    pub(crate) fn bulk_load(
         &mut self,
         disk: &mut dyn Disk,
         rows: &mut dyn Iterator<Item = Row>,
@@ -220,7 +220,7 @@ impl BTreeEngine {
     }
 
     /// Performs a complete checkpoint immediately, even if none is due.
-    pub fn checkpoint(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
+    pub(crate) fn checkpoint(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.store.check_poison()?;
         if self.checkpoints.under_way.is_some() {
             self.checkpoints.run(&mut self.store, disk)?;

@@ -10,7 +10,7 @@ use crate::pages::{PageNo, ReadPages, Root};
 use crate::{EngineError, Planted};
 
 /// The header fields that identify the engine's file.
-pub const COW_KIND: FileKind = FileKind {
+pub(crate) const COW_KIND: FileKind = FileKind {
     magic: *b"seedbcow",
     version: 1,
     name: "a copy-on-write B-tree",

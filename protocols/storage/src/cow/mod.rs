@@ -100,7 +100,7 @@ use super::{
     Milestones, Progress, Recovery, Row, ScanDirection, SnapshotId, bytes_of, check_batch,
 };
 
-pub use self::meta::COW_KIND;
+pub(crate) use self::meta::COW_KIND;
 pub(crate) use self::salvage::salvage;
 
 /// The tuning options of a copy-on-write B-tree.
@@ -131,7 +131,7 @@ struct SnapshotState {
 
 /// The copy-on-write B-tree engine. See the [module](self) documentation.
 #[derive(Clone, Debug)]
-pub struct CowEngine {
+pub(crate) struct CowEngine {
     store: Store,
     snapshots: Snapshots<SnapshotState>,
     user_bytes: u64,
@@ -141,7 +141,7 @@ pub struct CowEngine {
 impl CowEngine {
     /// Opens or creates the engine's file. All recovered data is durable when this function
     /// returns.
-    pub fn open(
+    pub(crate) fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
     ) -> Result<(Self, Recovery), EngineError> {
@@ -161,7 +161,7 @@ impl CowEngine {
     /// # Errors
     /// Returns [`EngineError::BulkLoad`] and leaves the engine unchanged if the engine is not empty
     /// or the keys are not ascending.
-    pub fn bulk_load(
+    pub(crate) fn bulk_load(
         &mut self,
         disk: &mut dyn Disk,
         rows: &mut dyn Iterator<Item = Row>,

@@ -139,7 +139,7 @@ impl FrameLog {
     /// Renames an unpublished file to its final name without syncing it, so any part of the file
     /// may be lost in a crash. This suits files that are useful but not required. Nothing may be
     /// appended afterwards.
-    pub fn publish_unsynced(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
+    pub(crate) fn publish_unsynced(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.check_poison()?;
         disk.rename(&temporary_name(&self.name), &self.name)?;
         Ok(())
@@ -156,7 +156,7 @@ impl FrameLog {
     ///
     /// # Errors
     /// Returns [`EngineError::Corrupt`] if the file has a different length.
-    pub fn open_frozen(
+    pub(crate) fn open_frozen(
         disk: &mut dyn Disk,
         name: &str,
         kind: &FileKind,
@@ -218,7 +218,7 @@ impl FrameLog {
 
     /// Fills `buffer` from `offset` with a single read, without verifying checksums. Returns the
     /// number of bytes read, which is smaller if the file ends first.
-    pub fn read_raw(
+    pub(crate) fn read_raw(
         &mut self,
         disk: &mut dyn Disk,
         offset: u64,
@@ -362,7 +362,7 @@ impl FrameLog {
 
     /// Visits the frames in reverse order, from the frame that ends at `end` back to the start of
     /// the file. Stops early if `on_frame` breaks.
-    pub fn walk_back<T>(
+    pub(crate) fn walk_back<T>(
         &mut self,
         disk: &mut dyn Disk,
         end: u64,
@@ -438,7 +438,7 @@ impl FrameLog {
 
     /// Reads the whole file, verifies every frame, and passes every payload to `on_frame` for
     /// checking.
-    pub fn verify(
+    pub(crate) fn verify(
         &mut self,
         disk: &mut dyn Disk,
         kind: &FileKind,
@@ -478,7 +478,7 @@ impl FrameLog {
     }
 
     /// Returns the end of the last frame that has a payload.
-    pub fn data_end(&self) -> u64 {
+    pub(crate) fn data_end(&self) -> u64 {
         self.data_end
     }
 
@@ -488,7 +488,7 @@ impl FrameLog {
     }
 
     /// Returns whether a sync has failed. After a failed sync, every operation is rejected.
-    pub fn is_poisoned(&self) -> bool {
+    pub(crate) fn is_poisoned(&self) -> bool {
         self.poisoned
     }
 
@@ -498,7 +498,7 @@ impl FrameLog {
     }
 
     /// Returns the number of bytes read from the file since it was opened, excluding recovery.
-    pub fn read_bytes(&self) -> u64 {
+    pub(crate) fn read_bytes(&self) -> u64 {
         self.window.read_bytes
     }
 

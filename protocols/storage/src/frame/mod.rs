@@ -93,12 +93,12 @@ use crate::{EngineError, EngineOptions, Planted};
 /// The size of the file header in bytes, which is also the offset of the first frame.
 pub const FILE_HEADER_BYTES: u64 = 16;
 /// The size of a frame in bytes, excluding its payload.
-pub const FRAME_OVERHEAD_BYTES: usize = FRAME_HEADER_BYTES + TRAILER_BYTES;
+pub(crate) const FRAME_OVERHEAD_BYTES: usize = FRAME_HEADER_BYTES + TRAILER_BYTES;
 /// The maximum size of a frame's payload, in bytes.
 pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// The number of bytes in a frame before its payload.
-pub const FRAME_HEADER_BYTES: usize = 16;
+pub(crate) const FRAME_HEADER_BYTES: usize = 16;
 const TRAILER_BYTES: usize = 4;
 
 /// The kind of a file, which determines the contents of its header.

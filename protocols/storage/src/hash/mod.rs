@@ -159,14 +159,14 @@ use super::{
 };
 
 /// The file kind recorded in a segment's header.
-pub const SEGMENT_KIND: FileKind = FileKind {
+pub(crate) const SEGMENT_KIND: FileKind = FileKind {
     magic: *b"seedhash",
     version: 1,
     name: "a segment of a hash-indexed log",
 };
 
 /// The file kind recorded in a hint's header.
-pub const HINT_KIND: FileKind = FileKind {
+pub(crate) const HINT_KIND: FileKind = FileKind {
     magic: *b"seedhint",
     version: 1,
     name: "a hint of a hash-indexed log",
@@ -195,7 +195,7 @@ impl Default for HashOptions {
 
 /// The hash-indexed log engine. See the [module](self).
 #[derive(Clone)]
-pub struct HashEngine {
+pub(crate) struct HashEngine {
     prefix: Arc<str>,
     options: HashOptions,
     durability: Durability,
@@ -275,7 +275,7 @@ impl PlannedRecord<'_> {
 impl HashEngine {
     /// Opens and recovers the engine's files, or creates the first file. All recovered data is
     /// durable when this function returns.
-    pub fn open(
+    pub(crate) fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
     ) -> Result<(Self, Recovery), EngineError> {

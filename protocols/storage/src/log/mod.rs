@@ -86,7 +86,7 @@ use super::{
 };
 
 /// The file kind recorded in the header of the engine's file.
-pub const FILE_KIND: FileKind = FileKind {
+pub(crate) const FILE_KIND: FileKind = FileKind {
     magic: *b"seedblog",
     version: 1,
     name: "an append-only log",
@@ -94,7 +94,7 @@ pub const FILE_KIND: FileKind = FileKind {
 
 /// The append-only log engine. See the [module](self).
 #[derive(Clone, Debug)]
-pub struct LogEngine {
+pub(crate) struct LogEngine {
     log: FrameLog,
     durability: Durability,
     planted: Planted,
@@ -110,7 +110,7 @@ pub struct LogEngine {
 impl LogEngine {
     /// Opens and recovers the engine's file, or creates it. All recovered data is durable when this
     /// function returns.
-    pub fn open(
+    pub(crate) fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
     ) -> Result<(Self, Recovery), EngineError> {

@@ -23,7 +23,7 @@ use crate::frame::{FILE_HEADER_BYTES, FileKind, check_file_header, file_header, 
 use crate::{EngineError, Lsn, Planted};
 
 /// The file kind recorded in a manifest's header.
-pub const MANIFEST_KIND: FileKind = FileKind {
+pub(crate) const MANIFEST_KIND: FileKind = FileKind {
     magic: *b"seedbmft",
     version: 1,
     name: "the manifest of an LSM tree",

@@ -118,10 +118,10 @@ use seedbed_codec::varint;
 use seedbed_sim::{Disk, SyncTicket};
 
 pub use describe::{LsmLevel, LsmMemtable, LsmShape, LsmTable};
-pub use manifest::MANIFEST_KIND;
+pub(crate) use manifest::MANIFEST_KIND;
 pub use options::{Compression, LsmOptions};
 pub(crate) use salvage::salvage;
-pub use table::TABLE_KIND;
+pub(crate) use table::TABLE_KIND;
 pub use wal::LOG_KIND;
 
 use super::frame::FrameOptions;
@@ -190,7 +190,7 @@ struct Frozen {
 
 /// The LSM tree engine. See the [module](self).
 #[derive(Clone)]
-pub struct LsmEngine {
+pub(crate) struct LsmEngine {
     prefix: String,
     options: Arc<LsmOptions>,
     durability: Durability,

@@ -51,7 +51,7 @@ impl LsmEngine {
     /// # Errors
     /// Returns [`EngineError::Corrupt`] or [`EngineError::Format`], without changing anything, if a
     /// file's contents differ from what was written.
-    pub fn open(
+    pub(crate) fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
     ) -> Result<(Self, Recovery), EngineError> {

@@ -108,7 +108,7 @@ use super::{EngineError, Planted};
 pub const PAGE_BYTES: usize = 4096;
 /// The maximum size of a cell that is stored entirely in its page. The value of a larger cell is
 /// moved to overflow pages.
-pub const CELL_BYTES_MAX: usize = 3072;
+pub(crate) const CELL_BYTES_MAX: usize = 3072;
 /// The maximum number of bytes of a key that are stored in its page.
 pub const KEY_INLINE_BYTES: usize = 512;
 /// The maximum height of a tree. Even with only two children per page, a taller tree would need

@@ -52,13 +52,13 @@ pub use parser::parse;
 /// The maximum length of a transaction's text, in bytes.
 pub const TEXT_BYTES_MAX: usize = 256 * 1024;
 /// The maximum number of statements in a transaction.
-pub const STATEMENTS_MAX: usize = 1_000;
+pub(crate) const STATEMENTS_MAX: usize = 1_000;
 /// The maximum number of columns in a table.
-pub const COLUMNS_MAX: usize = 64;
+pub(crate) const COLUMNS_MAX: usize = 64;
 /// The maximum number of values, columns and calls in an expression.
-pub const PARTS_MAX: usize = 64;
+pub(crate) const PARTS_MAX: usize = 64;
 /// The maximum length of a name, in bytes.
-pub const NAME_BYTES_MAX: usize = 64;
+pub(crate) const NAME_BYTES_MAX: usize = 64;
 
 /// The name of a table, a column or a sequence.
 pub type Name = Arc<str>;
@@ -167,7 +167,7 @@ impl Schema {
     }
 
     /// Returns whether the values in this column must be unique.
-    pub fn is_unique(&self, column: usize) -> bool {
+    pub(crate) fn is_unique(&self, column: usize) -> bool {
         self.columns[column].role != ColumnRole::Plain
     }
 }
@@ -370,7 +370,7 @@ pub struct SyntaxError {
 impl Statement {
     /// Returns whether the statement is a `SELECT`. A `SELECT` that calls `NEXTVAL` is not actually
     /// read-only.
-    pub const fn is_select(&self) -> bool {
+    pub(crate) const fn is_select(&self) -> bool {
         matches!(self.asks, Asks::Select { .. })
     }
 
@@ -381,7 +381,7 @@ impl Statement {
     }
 
     /// Returns whether the statement creates or alters a table, a sequence or a trigger.
-    pub const fn defines(&self) -> bool {
+    pub(crate) const fn defines(&self) -> bool {
         matches!(
             self.asks,
             Asks::CreateTable(_)

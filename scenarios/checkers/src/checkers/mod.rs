@@ -491,7 +491,7 @@ impl CatalogEntry {
 
     /// Returns whether the checker works without knowing how operations affect keys. Such a checker
     /// also supports operations that execute statements or create keys.
-    pub fn judges_beyond_keys(&self) -> bool {
+    pub(crate) fn judges_beyond_keys(&self) -> bool {
         [
             "atomicity",
             "convergence",
@@ -508,7 +508,7 @@ impl CatalogEntry {
 
     /// Returns whether the checker depends on real-time order, and so gives no verdict if only
     /// session order is known.
-    pub fn goes_by_real_time(&self) -> bool {
+    pub(crate) fn goes_by_real_time(&self) -> bool {
         [
             linearizable::NAME,
             "read-your-writes-in-real-time",

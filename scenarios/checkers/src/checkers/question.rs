@@ -240,7 +240,7 @@ impl Ruling {
     }
 
     /// Creates a ruling from the proofs that were found.
-    pub fn from_witnesses(witnesses: Vec<Witness>, states: u64) -> Self {
+    pub(crate) fn from_witnesses(witnesses: Vec<Witness>, states: u64) -> Self {
         let count = witnesses.len() as u64;
         let finding = match witnesses.into_iter().next() {
             None => Finding::Holds,

@@ -186,7 +186,7 @@ impl History {
     }
 
     /// Returns the rule by which the store merges concurrent updates of a set, if it has one.
-    pub fn set_merge(&self) -> Option<SetMerge> {
+    pub(crate) fn set_merge(&self) -> Option<SetMerge> {
         self.set_merge
     }
 
@@ -376,7 +376,7 @@ impl History {
 
     /// Returns whether any operation is known to have failed because its key did not hold the
     /// expected value.
-    pub fn has_mismatches(&self) -> bool {
+    pub(crate) fn has_mismatches(&self) -> bool {
         !self.mismatches.is_empty()
     }
 
@@ -473,7 +473,7 @@ impl History {
 
     /// Returns whether a process may begin an operation. This is allowed if the process has no open
     /// operation and no operation that ended with an unknown outcome (*info*).
-    pub fn may_invoke(&self, process: ProcessId) -> bool {
+    pub(crate) fn may_invoke(&self, process: ProcessId) -> bool {
         self.processes
             .get(process.0 as usize)
             .is_none_or(|p| p.open.is_none() && !p.ended_in_info)
@@ -498,7 +498,7 @@ impl History {
     /// Returns the position by which a write or delete has definitely taken effect, or `None` if
     /// this is not known yet. This is its acknowledgement or, for a write, the end of the first
     /// read that returned its value, whichever is earlier.
-    pub fn effective_by(&self, id: OperationId) -> Option<Place> {
+    pub(crate) fn effective_by(&self, id: OperationId) -> Option<Place> {
         let standing = self.standing(id);
         let acknowledged = self.operation(id).is_ok().then_some(standing.completed);
         match (acknowledged.flatten(), standing.first_read) {
@@ -583,7 +583,7 @@ impl History {
     }
 
     /// Returns the first read of a value that had not been written.
-    pub fn first_unexplained_read(&self) -> Option<OperationId> {
+    pub(crate) fn first_unexplained_read(&self) -> Option<OperationId> {
         self.unexplained.first().copied()
     }
 

@@ -147,7 +147,7 @@ pub fn outages(history: &History) -> Vec<Outage> {
 }
 
 /// Like [`outages`], but considers only reads or only writes.
-pub fn outages_of(history: &History, access: Access) -> Vec<Outage> {
+pub(crate) fn outages_of(history: &History, access: Access) -> Vec<Outage> {
     outages_among(history, Selection::default().with(Some(access)))
 }
 
@@ -158,7 +158,7 @@ pub fn outages_of(history: &History, access: Access) -> Vec<Outage> {
 /// at least 100 ms longer than every complete outage that it contains. The hidden outage replaces
 /// those complete outages in the result. Writes that are merely late while reads continue do not
 /// count as a hidden outage.
-pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
+pub(crate) fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
     selected_outages(history, Selection::default())
 }
 

@@ -40,7 +40,7 @@ pub fn loss(history: &History, state: &FinalState) -> Option<Loss> {
 }
 
 /// Like [`loss`], but also counts the updates that were found to be lost during the run.
-pub fn loss_with(history: &History, state: &FinalState, earlier: &Losses) -> Option<Loss> {
+pub(crate) fn loss_with(history: &History, state: &FinalState, earlier: &Losses) -> Option<Loss> {
     lost_updates(history, state, earlier).map(|lost| Loss::of(history, &lost))
 }
 

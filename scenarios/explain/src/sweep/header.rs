@@ -10,7 +10,7 @@ use xxhash_rust::xxh3::xxh3_128;
 use super::{HuntScope, Seeds, Shard, Until};
 
 /// The version of the file format.
-pub const SCHEMA: u32 = 1;
+pub(crate) const SCHEMA: u32 = 1;
 
 /// The marker that distinguishes a sweep file from other JSON Lines files.
 const KIND: &str = "sweep";

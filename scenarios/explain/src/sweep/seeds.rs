@@ -96,7 +96,7 @@ impl Shard {
     pub const WHOLE: Self = Self { index: 1, count: 1 };
 
     /// Returns whether the index is between 1 and the number of shards.
-    pub fn is_sound(self) -> bool {
+    pub(crate) fn is_sound(self) -> bool {
         (1..=self.count).contains(&self.index)
     }
 }

@@ -435,7 +435,7 @@ impl Tally {
     }
 
     /// Returns whether any seed failed.
-    pub fn has_failed(&self) -> bool {
+    pub(crate) fn has_failed(&self) -> bool {
         self.failing > 0
     }
 
@@ -650,7 +650,7 @@ impl Summary {
     }
 
     /// Behaves like [`to_text`](Self::to_text), but starts the replay commands with `program`.
-    pub fn to_text_for(&self, program: &str) -> String {
+    pub(crate) fn to_text_for(&self, program: &str) -> String {
         text::render(self, &Remarks::default(), program)
     }
 }

@@ -32,7 +32,7 @@ pub struct Master {
 
 impl Master {
     /// Returns the default lease for a timeout, which is four fifths of the timeout.
-    pub fn standard_lease(timeout: Span) -> Span {
+    pub(crate) fn standard_lease(timeout: Span) -> Span {
         Span::from_nanos(timeout.as_nanos() / 5 * 4)
     }
 }

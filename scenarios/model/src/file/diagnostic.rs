@@ -15,7 +15,7 @@ use super::fields::FieldDoc;
 use super::{Protocols, Scenario};
 
 /// The maximum number of errors that are reported for one file. Further errors are only counted.
-pub const DIAGNOSTICS_MAX: usize = 100;
+pub(crate) const DIAGNOSTICS_MAX: usize = 100;
 
 /// All the errors in a scenario file, in file order. There is always at least one.
 #[derive(Clone, Debug, PartialEq, Eq)]

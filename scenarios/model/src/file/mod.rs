@@ -111,7 +111,8 @@ mod tests;
 
 pub use crate::families::starters::{server_starter_names, starter, starter_names};
 pub use claims::{Choice, Claim, Limit, Test};
-pub use diagnostic::{DIAGNOSTICS_MAX, ScenarioErrors};
+pub use diagnostic::ScenarioErrors;
+pub(crate) use diagnostic::DIAGNOSTICS_MAX;
 pub(crate) use distribution::distribution;
 pub use distribution::distribution_of;
 pub use model::Scenario;
@@ -148,43 +149,43 @@ pub const SCHEMA: u64 = 1;
 /// The maximum size of a file, in bytes.
 pub const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The maximum number of replicas.
-pub const REPLICAS_MAX: usize = 1_000;
+pub(crate) const REPLICAS_MAX: usize = 1_000;
 /// The maximum threshold of a phi accrual detector. A threshold of φ corresponds to a silence with
 /// a probability of one in 10^φ.
 pub const PHI_MAX: u32 = 16;
 /// The maximum number of planned switchovers.
-pub const SWITCHOVERS_MAX: usize = 1_000;
+pub(crate) const SWITCHOVERS_MAX: usize = 1_000;
 /// The maximum number of suggestions, which is one per digit key.
-pub const SUGGESTIONS_MAX: usize = 9;
+pub(crate) const SUGGESTIONS_MAX: usize = 9;
 /// The maximum number of services.
-pub const SERVICES_MAX: usize = 100;
+pub(crate) const SERVICES_MAX: usize = 100;
 /// The maximum number of clients, including workload clients.
 pub const CLIENTS_MAX: usize = 1_000;
 /// The maximum number of sites.
-pub const SITES_MAX: usize = 1_000;
+pub(crate) const SITES_MAX: usize = 1_000;
 /// The maximum number of `[[link]]` tables.
-pub const LINKS_MAX: usize = 1_000;
+pub(crate) const LINKS_MAX: usize = 1_000;
 /// The maximum number of scripted steps.
-pub const STEPS_MAX: usize = 100_000;
+pub(crate) const STEPS_MAX: usize = 100_000;
 /// The maximum number of workloads.
-pub const LOADS_MAX: usize = 16;
+pub(crate) const LOADS_MAX: usize = 16;
 /// The maximum number of operations in one workload.
 pub const LOAD_OPERATIONS_MAX: u64 = 1_000_000;
 /// The maximum number of bytes that one workload may write, computed as its number of operations
 /// times its value size.
-pub const LOAD_BYTES_MAX: u64 = 256 * 1024 * 1024;
+pub(crate) const LOAD_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// The maximum number of individual messages whose outcome a file may specify.
-pub const MESSAGES_MAX: usize = 100_000;
+pub(crate) const MESSAGES_MAX: usize = 100_000;
 /// The maximum number of timed changes.
-pub const CHANGES_MAX: usize = 1_000;
+pub(crate) const CHANGES_MAX: usize = 1_000;
 /// The maximum number of nemeses.
-pub const NEMESES_MAX: usize = 16;
+pub(crate) const NEMESES_MAX: usize = 16;
 /// The maximum number of faults on the timeline or from one nemesis.
 pub const FAULTS_MAX: usize = 10_000;
 /// The maximum total number of links that the cuts, delays and losses in a file may affect.
-pub const FAULT_LINKS_MAX: usize = 100_000;
+pub(crate) const FAULT_LINKS_MAX: usize = 100_000;
 /// The maximum length of a key in a scripted step, in bytes.
-pub const KEY_BYTES_MAX: usize = 1_024;
+pub(crate) const KEY_BYTES_MAX: usize = 1_024;
 /// The maximum length of a string such as a title or a scripted value, in bytes.
 pub const TEXT_BYTES_MAX: usize = 64 * 1024;
 

@@ -65,7 +65,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns the event at which an invariant was violated, or at which a node panicked.
-    pub fn violation_event(self, check: &str) -> Option<EventId> {
+    pub(crate) fn violation_event(self, check: &str) -> Option<EventId> {
         Some(self.0.violation_events.iter().find(|it| it.0 == check)?.1)
     }
 
@@ -80,7 +80,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns what the family's checks found out about the violations, if they keep that.
-    pub fn clues(self) -> Option<&'a dyn Any> {
+    pub(crate) fn clues(self) -> Option<&'a dyn Any> {
         Some(self.0.clues.as_deref()?)
     }
 
@@ -96,7 +96,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns the first event at or after the given time.
-    pub fn first_event_at(self, at: Instant) -> EventId {
+    pub(crate) fn first_event_at(self, at: Instant) -> EventId {
         self.0.cluster.trace().first_at(at)
     }
 
@@ -116,7 +116,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns a hash of a replica's data, if its protocol maintains one.
-    pub fn data_hash(self, node: NodeId) -> Option<u64> {
+    pub(crate) fn data_hash(self, node: NodeId) -> Option<u64> {
         self.0.cluster.process(node)?.held()
     }
 
@@ -157,12 +157,12 @@ impl<'a> Evidence<'a> {
     }
 
     /// See [`Hosted::places_keys`](seedbed_model::cluster::Hosted::places_keys).
-    pub fn places_keys(self) -> bool {
+    pub(crate) fn places_keys(self) -> bool {
         self.0.cluster.places_keys()
     }
 
     /// See [`Hosted::replicas_of`](seedbed_model::cluster::Hosted::replicas_of).
-    pub fn replicas_of(self, key: &str, at: Span) -> Vec<NodeId> {
+    pub(crate) fn replicas_of(self, key: &str, at: Span) -> Vec<NodeId> {
         self.0.cluster.replicas_of(key, at)
     }
 

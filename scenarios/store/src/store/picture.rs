@@ -12,7 +12,7 @@ use super::view::{inside, plain_key};
 
 impl Store<'_> {
     /// Renders the store's internal structure as an SVG document.
-    pub fn inspection_svg(&self, theme: Theme) -> String {
+    pub(crate) fn inspection_svg(&self, theme: Theme) -> String {
         self.inspection_picture().svg(theme)
     }
 

@@ -26,7 +26,7 @@ const OBJECT: &str = "`{\"key\": \"…\", \"value\": \"…\"}`";
 
 /// The maximum length of a line or CSV row, in bytes. This is enough for the longest key and value,
 /// even if JSON escapes every byte as `\u0000`.
-pub const LINE_BYTES_MAX: usize = seedbed_text::records::LINE_BYTES_MAX;
+pub(crate) const LINE_BYTES_MAX: usize = seedbed_text::records::LINE_BYTES_MAX;
 const _: () = assert!(6 * (KEY_BYTES_MAX + VALUE_BYTES_MAX) + 1024 < LINE_BYTES_MAX);
 
 /// A row, which consists of a key and a value.

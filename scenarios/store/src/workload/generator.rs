@@ -6,7 +6,7 @@ use seedbed_sim::{Seed, Stream, ZipfError};
 use super::{Chooser, Kind, Names, Workload};
 
 /// The length of a key, in bytes.
-pub const KEY_BYTES: usize = 16;
+pub(crate) const KEY_BYTES: usize = 16;
 
 /// The suffix that is appended to an existing key to form a missing key.
 pub const MISSING: &str = ".";
@@ -117,7 +117,7 @@ impl Generator {
     }
 
     /// Returns the next operation.
-    pub fn next_operation(&mut self) -> Operation {
+    pub(crate) fn next_operation(&mut self) -> Operation {
         match self.kind() {
             Kind::Read => Operation::Get {
                 key: self.chosen(),

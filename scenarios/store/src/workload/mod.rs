@@ -29,4 +29,5 @@ mod tests;
 
 pub use catalog::{Begins, CATALOG, Kind, Names, Workload, find};
 pub use choose::{Chooser, Popularity};
-pub use generator::{Generator, KEY_BYTES, MISSING, Operation, Sizes};
+pub use generator::{Generator, MISSING, Operation, Sizes};
+pub(crate) use generator::KEY_BYTES;

@@ -9,7 +9,7 @@ use seedbed_model::file::{Protocols, Scenario, ScenarioErrors, ScenarioFile};
 use serde::Serialize;
 
 /// The maximum number of designs in a comparison.
-pub const DESIGNS_MAX: usize = 12;
+pub(crate) const DESIGNS_MAX: usize = 12;
 
 /// A setting and the values to try, such as `cluster.heartbeat=20ms,50ms`.
 #[derive(Clone, Debug, PartialEq, Eq)]

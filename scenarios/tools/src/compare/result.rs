@@ -17,7 +17,7 @@ const SCHEMA: u32 = 1;
 /// The minimum number of seeds at which two designs must differ before one is called better or
 /// worse. The threshold comes from the sign test. If chance alone decided which design was worse at
 /// each seed, five seeds would all agree with probability 1/16, and six with probability 1/32.
-pub const DIFFERING_MIN: u64 = 6;
+pub(crate) const DIFFERING_MIN: u64 = 6;
 
 /// The minimum number of seeds for reliable confidence intervals. With fewer seeds, the intervals
 /// are only rough.
@@ -519,7 +519,7 @@ impl Measure {
 
 impl Difference {
     /// Returns whether the designs are shown to differ, whether or not one of them is better.
-    pub fn is_significant(&self) -> bool {
+    pub(crate) fn is_significant(&self) -> bool {
         self.differing >= DIFFERING_MIN
             && (self.low > self.negligible || self.high < -self.negligible)
     }

@@ -8,7 +8,7 @@ use toml_edit::{DocumentMut, Item, Value, value};
 
 /// The failures of every rehearsal. In a cluster without a leader, the first replica takes its place.
 /// A cluster with a coordination store also loses that, in `store-lost`.
-pub const FAILURES: [&str; 6] = [KILLED, PAUSED, ISOLATED, EMPTY, FOLLOWER, SITE];
+pub(crate) const FAILURES: [&str; 6] = [KILLED, PAUSED, ISOLATED, EMPTY, FOLLOWER, SITE];
 
 const KILLED: &str = "leader-killed";
 const PAUSED: &str = "leader-paused";

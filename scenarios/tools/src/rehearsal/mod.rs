@@ -27,7 +27,7 @@ use failures::Timeline;
 use measure::Measured;
 
 pub use cluster::{Members, cluster_of, members_of};
-pub use failures::FAILURES;
+pub(crate) use failures::FAILURES;
 pub use result::Findings;
 
 /// The least time for which a failure lasts by default.

@@ -81,7 +81,7 @@ impl DistributionView {
     }
 
     /// Returns a table with the count and the percentiles of each distribution.
-    pub fn to_table(&self) -> TableView {
+    pub(crate) fn to_table(&self) -> TableView {
         let numbers = ["count"].into_iter().chain(PERCENTILES.map(|it| it.0));
         let mut columns = vec![TableColumn::new("requests", ColumnStyle::Text)];
         columns.extend(numbers.map(|it| TableColumn::new(it, ColumnStyle::Number)));

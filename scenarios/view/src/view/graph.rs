@@ -66,7 +66,7 @@ impl GraphView {
     }
 
     /// Converts the graph to a table whose first column draws the edges.
-    pub fn to_table(&self) -> TableView {
+    pub(crate) fn to_table(&self) -> TableView {
         let [label, origin, status] = self.headings;
         let columns = vec![
             TableColumn::new("", ColumnStyle::Drawing),

@@ -97,7 +97,7 @@ impl SeriesView {
     }
 
     /// Returns a table with the latest and the highest value of each series.
-    pub fn to_table(&self) -> TableView {
+    pub(crate) fn to_table(&self) -> TableView {
         self.table_until(None)
     }
 

@@ -8,7 +8,7 @@ mod key;
 mod registry;
 
 pub use key::Key;
-pub use registry::REGISTRY;
+pub(crate) use registry::REGISTRY;
 
 use crate::panels::PanelId;
 
@@ -61,7 +61,7 @@ impl Context {
     }
 
     /// Returns whether character keys enter text in this context.
-    pub const fn takes_text(self) -> bool {
+    pub(crate) const fn takes_text(self) -> bool {
         matches!(self, Self::Filter | Self::PageFilter | Self::Menu)
     }
 }
@@ -166,7 +166,7 @@ pub enum PanelAction {
 
 /// An entry in the registry.
 #[derive(Clone, Copy, Debug)]
-pub struct Spec {
+pub(crate) struct Spec {
     /// The action that this entry describes.
     pub action: Action,
     /// The action's name in the palette.
@@ -183,7 +183,7 @@ pub struct Spec {
 
 impl Spec {
     /// Returns the names of the action's keys, as shown in the help.
-    pub fn key_names(&self) -> String {
+    pub(crate) fn key_names(&self) -> String {
         let names: Vec<String> = self.keys.iter().map(Key::to_string).collect();
         names.join(" ")
     }
@@ -192,7 +192,7 @@ impl Spec {
 impl PanelAction {
     /// Switches between the lesson and the panels. Other crates may match this enum exhaustively, so
     /// this is a value that would otherwise mean nothing.
-    pub const LESSON: Self = Self::Height(0);
+    pub(crate) const LESSON: Self = Self::Height(0);
 }
 
 impl TimeAction {
@@ -200,9 +200,9 @@ impl TimeAction {
     // would otherwise mean nothing.
 
     /// Goes to the next event of the story.
-    pub const NEXT_STOP: Self = Self::MillisForward(0);
+    pub(crate) const NEXT_STOP: Self = Self::MillisForward(0);
     /// Goes to the previous event of the story.
-    pub const PREVIOUS_STOP: Self = Self::MillisBack(0);
+    pub(crate) const PREVIOUS_STOP: Self = Self::MillisBack(0);
 }
 
 impl Action {
@@ -234,7 +234,7 @@ pub fn lookup(context: Context, key: Key) -> Option<Action> {
 }
 
 /// Returns the registry entries that apply in a context.
-pub fn in_context(context: Context) -> impl Iterator<Item = &'static Spec> {
+pub(crate) fn in_context(context: Context) -> impl Iterator<Item = &'static Spec> {
     REGISTRY
         .iter()
         .filter(move |spec| spec.contexts.contains(&context))

@@ -17,7 +17,7 @@ const BROWSING: &[C] = &[C::Lab, C::Catalog, C::Page, C::Branches, C::Sweep];
 /// All actions, in the order in which the help lists them. Footers show as many hints as fit, in
 /// the same order.
 #[rustfmt::skip]
-pub const REGISTRY: &[Spec] = &[
+pub(crate) const REGISTRY: &[Spec] = &[
     // Time and anomalies.
     spec(A::Time(T::PlayPause), LAB, &[K::Char(' ')], "Play or pause", "start or stop virtual time", Some("play")),
     spec(A::Time(T::NextAnomaly), LAB, &[K::Char('n')], "Next anomaly", "go to the next anomaly; in a lesson, to its next moment", Some("anomaly")),

@@ -168,7 +168,7 @@ fn timed(mut items: Vec<Item>, typed: &str, item: &dyn Fn(Span) -> Item) -> Vec<
 }
 
 /// Returns the active cuts and delays between `node` and any of `others`, in either direction.
-pub fn link_faults<'a>(
+pub(crate) fn link_faults<'a>(
     lab: &'a Lab,
     node: NodeId,
     others: &'a [NodeId],
@@ -183,7 +183,7 @@ pub fn link_faults<'a>(
 }
 
 /// Returns whether a fault cuts a link.
-pub fn is_cut(fault: &FaultView) -> bool {
+pub(crate) fn is_cut(fault: &FaultView) -> bool {
     matches!(fault.fault, Fault::Cut { .. })
 }
 

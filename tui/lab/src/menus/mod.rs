@@ -12,7 +12,7 @@ mod changes;
 mod draw;
 mod navigation;
 
-pub use changes::{is_cut, link_faults};
+pub(crate) use changes::{is_cut, link_faults};
 pub use draw::draw;
 
 use seedbed_sim::{NodeId, Span};
@@ -138,7 +138,7 @@ impl Menu {
     }
 
     /// Rebuilds the list of items after the query or the model has changed.
-    pub fn refresh(&mut self, model: &Model) {
+    pub(crate) fn refresh(&mut self, model: &Model) {
         let typed = self.query.trim();
         self.items = match &model.lab {
             Some(lab) => self.kind.items(model, lab, typed),

@@ -174,7 +174,7 @@ impl Branches {
     }
 
     /// Returns a mutable reference to the branch that the lab shows.
-    pub fn current_mut(&mut self) -> &mut Branch {
+    pub(crate) fn current_mut(&mut self) -> &mut Branch {
         &mut self.all[self.current]
     }
 
@@ -207,7 +207,7 @@ impl Branches {
     }
 
     /// Clears all data that is specific to the current seed.
-    pub fn forget_seed(&mut self) {
+    pub(crate) fn forget_seed(&mut self) {
         for branch in &mut self.all {
             (branch.anomalies, branch.figures, branch.answer) = (None, None, None);
             if let Some(origin) = &mut branch.origin {
@@ -226,7 +226,7 @@ impl Branches {
     }
 
     /// Returns whether the current branch already includes a suggestion's change.
-    pub fn is_in_effect(&self, suggestion: &Suggestion) -> bool {
+    pub(crate) fn is_in_effect(&self, suggestion: &Suggestion) -> bool {
         // Check the earlier changes too, because repeating an assignment that adds or removes a
         // table would change the scenario again.
         let was_made = |it: &&Origin| matches!(&it.change, Change::Set(set) if suggestion.set.iter().all(|it| set.contains(it)));
@@ -246,7 +246,7 @@ impl Branches {
     }
 
     /// Returns whether [`settings`](Self::settings) covers all of a branch's changes.
-    pub fn has_only_settings(&self, index: usize) -> bool {
+    pub(crate) fn has_only_settings(&self, index: usize) -> bool {
         let changes = self.changes(index);
         changes.iter().all(|it| matches!(it.change, Change::Set(_)))
     }

@@ -76,7 +76,7 @@ impl Entry {
     }
 
     /// Returns the suggestion that created a branch, if any.
-    pub fn suggestion_of(&self, origin: &Origin) -> Option<&Suggestion> {
+    pub(crate) fn suggestion_of(&self, origin: &Origin) -> Option<&Suggestion> {
         match &origin.change {
             Change::Set(assignments) => self.suggestions.iter().find(|it| it.set == *assignments),
             _ => None,

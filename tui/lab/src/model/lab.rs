@@ -140,7 +140,7 @@ pub enum LagUnit {
 }
 
 /// The playback speeds, up to one minute of virtual time per real second.
-pub const SPEEDS: [Span; 16] = [
+pub(crate) const SPEEDS: [Span; 16] = [
     Span::from_micros(100),
     Span::from_micros(200),
     Span::from_micros(500),
@@ -216,7 +216,7 @@ impl Lab {
     }
 
     /// Shows another branch or seed in the same layout.
-    pub fn replace_run(&mut self, view: View) {
+    pub(crate) fn replace_run(&mut self, view: View) {
         self.keep_picture();
         (
             self.lesson.playback,
@@ -251,7 +251,7 @@ impl Lab {
     }
 
     /// Returns a mutable reference to the cursor and search state of a panel.
-    pub fn list_mut(&mut self, panel: PanelId) -> &mut List {
+    pub(crate) fn list_mut(&mut self, panel: PanelId) -> &mut List {
         &mut self.lists[panel as usize]
     }
 
@@ -262,20 +262,20 @@ impl Lab {
     }
 
     /// Returns the reason why the run was aborted, if known.
-    pub fn breakdown(&self) -> Option<String> {
+    pub(crate) fn breakdown(&self) -> Option<String> {
         let why = self.outcome.as_ref()?.broke_off.as_ref()?;
         Some(format!("The run aborts: {why}."))
     }
 
     /// Returns the number of anomalies that have occurred so far.
-    pub fn incidents_passed(&self) -> usize {
+    pub(crate) fn incidents_passed(&self) -> usize {
         self.incidents()
             .partition_point(|it| it.event.0 <= self.view.events)
     }
 
     /// Returns whether an operation proves an anomaly that has already occurred. For checkers that
     /// run only at the end, this information comes from the lookahead.
-    pub fn is_in_witness(&self, operation: &OperationView) -> bool {
+    pub(crate) fn is_in_witness(&self, operation: &OperationView) -> bool {
         let anomaly = self
             .outcome
             .as_ref()
@@ -284,12 +284,12 @@ impl Lab {
     }
 
     /// Returns the selected node, to which the fault keys apply.
-    pub fn selected_node(&self) -> &NodeView {
+    pub(crate) fn selected_node(&self) -> &NodeView {
         &self.view.nodes[self.node]
     }
 
     /// Returns whether any replica follows another, so that there are logs and lag to show.
-    pub fn has_followers(&self) -> bool {
+    pub(crate) fn has_followers(&self) -> bool {
         let replicas = self.view.nodes.iter().filter(|node| node.is_replica);
         let is_lone_leader = replicas.count() < 2
             && !matches!(
@@ -313,7 +313,7 @@ impl Lab {
     }
 
     /// Returns the position in another branch that corresponds to the current moment.
-    pub fn same_time(&self) -> Goal {
+    pub(crate) fn same_time(&self) -> Goal {
         match (self.view.step, &self.view.ended) {
             (0, _) => Goal::Step(0),
             (_, Some(_)) => Goal::End,
@@ -323,7 +323,7 @@ impl Lab {
 
     /// Returns the destination of a bookmark. If the bookmark was set in a different run, only its
     /// time is used, because its step number does not apply to this run.
-    pub fn goal_of(&self, bookmark: Bookmark) -> Goal {
+    pub(crate) fn goal_of(&self, bookmark: Bookmark) -> Goal {
         if (bookmark.branch, bookmark.seed) == (self.branches.current, self.view.seed) {
             Goal::Moment(bookmark.moment)
         } else {
@@ -338,7 +338,7 @@ impl Lab {
     }
 
     /// Returns the period that the lag chart shows.
-    pub fn chart_period(&self) -> (Instant, Instant) {
+    pub(crate) fn chart_period(&self) -> (Instant, Instant) {
         let Some(span) = self.chart_span else {
             let lagging = self.outcome.as_ref().and_then(|it| it.lagging);
             return lagging.unwrap_or((Instant::ZERO, self.end()));
@@ -349,7 +349,7 @@ impl Lab {
     }
 
     /// Returns the active faults that can be lifted.
-    pub fn active_faults(&self) -> impl Iterator<Item = &FaultView> {
+    pub(crate) fn active_faults(&self) -> impl Iterator<Item = &FaultView> {
         self.view
             .faults
             .iter()

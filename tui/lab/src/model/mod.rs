@@ -15,7 +15,8 @@ pub use branches::{Branch, Branches, Fork, Origin};
 pub use catalog::{Catalog, Entry};
 pub use command::{Command, Goal, Moment};
 pub(crate) use lab::speeds;
-pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome, SPEEDS};
+pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome};
+pub(crate) use lab::SPEEDS;
 pub(crate) use lesson::{Lesson, Opening, Playback, Prompt, Rerun, goal_of_stop};
 pub(crate) use path::lesson_named;
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
@@ -174,7 +175,7 @@ impl Model {
     }
 
     /// Returns the summary card for the open run, or for the scenario selected in the catalog.
-    pub fn card(&self) -> Option<&Entry> {
+    pub(crate) fn card(&self) -> Option<&Entry> {
         match &self.lab {
             Some(lab) => Some(&lab.card),
             None => self.catalog.current(),
@@ -182,7 +183,7 @@ impl Model {
     }
 
     /// Returns the card's suggestions with their numbers, except those that are already in effect.
-    pub fn open_suggestions(&self) -> Vec<(u8, &Suggestion)> {
+    pub(crate) fn open_suggestions(&self) -> Vec<(u8, &Suggestion)> {
         let all = self.card().map_or(&[][..], |card| &card.suggestions);
         let is_open = |it: &Suggestion| {
             self.lab

@@ -144,7 +144,7 @@ fn anomaly_in_focus(lab: &Lab) -> Option<Arc<AnomalyView>> {
 
 impl RowsQuery {
     /// Fetches the requested lines from a list that currently has `count` items.
-    pub fn fetch<T>(&self, count: usize, item: impl Fn(usize) -> Option<T>) -> Rows<T> {
+    pub(crate) fn fetch<T>(&self, count: usize, item: impl Fn(usize) -> Option<T>) -> Rows<T> {
         let matches = self.matches.as_deref();
         let total = matches.map_or(count, |it| it.partition_point(|index| *index < count));
         let first = panels::first_shown(self.cursor.unwrap_or(total), total, self.room);

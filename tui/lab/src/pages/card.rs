@@ -39,7 +39,7 @@ pub fn write(model: &Model, document: &mut Document) {
 
 /// Writes a card in at most `room` lines. The lesson is shortened so that the suggestions are
 /// always visible.
-pub fn write_short(card: &Entry, room: usize, document: &mut Document) {
+pub(crate) fn write_short(card: &Entry, room: usize, document: &mut Document) {
     document.paragraph(&card.teaches, Tint::Plain);
     document.shorten(room.saturating_sub(card.suggestions.len() + 2));
     let suggestions: Vec<_> = (0..=u8::MAX).zip(&card.suggestions).collect();

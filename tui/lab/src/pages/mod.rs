@@ -12,7 +12,8 @@ mod help;
 mod sweep;
 mod why;
 
-pub use card::{write as write_card, write_short as write_short_card};
+pub use card::write as write_card;
+pub(crate) use card::write_short as write_short_card;
 pub use document::{Document, Link};
 pub use why::explanation_parts;
 
@@ -73,12 +74,12 @@ impl Page {
     }
 
     /// Returns whether a search is active.
-    pub fn is_searched(&self) -> bool {
+    pub(crate) fn is_searched(&self) -> bool {
         self.typing || !self.filter.is_empty()
     }
 
     /// Builds the page's document and returns it with the position of its frame.
-    pub fn lay_out(&self, model: &Model) -> (Document, Rect) {
+    pub(crate) fn lay_out(&self, model: &Model) -> (Document, Rect) {
         let body = layout::regions(model).body;
         let is_table = matches!(self.kind, PageKind::Branches | PageKind::Sweep);
         let width = if is_table { TABLE_WIDTH } else { PROSE_WIDTH };
@@ -106,7 +107,7 @@ impl Page {
     }
 
     /// Selects the adjacent link if it is visible, and scrolls otherwise.
-    pub fn shift(&mut self, model: &Model, by: isize) {
+    pub(crate) fn shift(&mut self, model: &Model, by: isize) {
         let (document, frame) = self.lay_out(model);
         let room = usize::from(layout::inside(frame).height);
         let is_visible = |scroll: usize, link: usize| {

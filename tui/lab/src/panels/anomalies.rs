@@ -32,7 +32,7 @@ fn matches(lab: &Lab) -> Option<&[usize]> {
 }
 
 /// Returns the position of the selected anomaly among those that match the search.
-pub fn selected_line(lab: &Lab) -> usize {
+pub(crate) fn selected_line(lab: &Lab) -> usize {
     matches(lab).map_or(lab.incident, |it| {
         it.partition_point(|index| *index < lab.incident)
     })

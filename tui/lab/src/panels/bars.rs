@@ -8,7 +8,7 @@ pub fn place(value: u64, most: u64, columns: u16) -> u16 {
 
 /// Returns an axis of `columns` cells filled with `fill`, with optional labels at its start, middle
 /// and end. The labels are moved aside to leave column `mark` free for a marker.
-pub fn axis(columns: u16, fill: char, labels: [Option<&str>; 3], mark: u16) -> String {
+pub(crate) fn axis(columns: u16, fill: char, labels: [Option<&str>; 3], mark: u16) -> String {
     let columns = usize::from(columns);
     let mark = usize::from(mark);
     let mut cells = vec![fill; columns];

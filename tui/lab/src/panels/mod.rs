@@ -23,11 +23,12 @@ mod table;
 mod timeline;
 mod trace;
 
-pub use anomalies::selected_line as selected_anomaly_line;
+pub(crate) use anomalies::selected_line as selected_anomaly_line;
 pub(crate) use charts::marks_harm;
 pub use in_flight::matching as matching_messages;
 pub use nodes::matching as matching_nodes;
-pub use storage::{TWO_STORES, stores};
+pub use storage::stores;
+pub(crate) use storage::TWO_STORES;
 
 use ratatui::layout::Rect;
 
@@ -124,7 +125,7 @@ pub fn of_run(lab: &Lab) -> impl Iterator<Item = &'static Panel> {
 }
 
 /// Returns the number of positions that the arrow keys can reach in the focused panel.
-pub fn line_count(model: &Model, lab: &Lab, inside: Rect) -> usize {
+pub(crate) fn line_count(model: &Model, lab: &Lab, inside: Rect) -> usize {
     (lab.focus.panel().line_count)(model, lab, inside)
 }
 
@@ -179,7 +180,7 @@ pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Can
 }
 
 /// Returns the first line to show so that the selected line is visible within `room` lines.
-pub fn first_shown(selected: usize, count: usize, room: usize) -> usize {
+pub(crate) fn first_shown(selected: usize, count: usize, room: usize) -> usize {
     selected
         .saturating_sub(room.saturating_sub(1) / 2)
         .min(count.saturating_sub(room))

@@ -49,7 +49,7 @@ impl Pattern {
 
     /// Returns the items that have a [`rank`](Self::rank), best first. Items of equal rank keep
     /// their order.
-    pub fn best_first<T>(
+    pub(crate) fn best_first<T>(
         items: impl IntoIterator<Item = T>,
         rank: impl Fn(&T) -> Option<usize>,
     ) -> Vec<T> {

@@ -5,7 +5,7 @@ use seedbed_text::{Part, Text};
 use seedbed_view::view::ticks::{self, short};
 
 /// The number of nanoseconds in an hour.
-pub const HOUR_NANOS: u64 = 3_600_000_000_000;
+pub(crate) const HOUR_NANOS: u64 = 3_600_000_000_000;
 
 /// The units that a typed time may use, with their lengths in nanoseconds.
 const UNITS: [(&str, u64); 9] = [
@@ -64,7 +64,7 @@ pub(crate) fn with_short_times(sentence: &Text) -> Text {
 }
 
 /// Formats an instant as milliseconds, with enough decimal places to preserve nanosecond precision.
-pub fn exact_millis(at: Instant) -> String {
+pub(crate) fn exact_millis(at: Instant) -> String {
     let nanos = at.as_nanos();
     format!("{}.{:06}", nanos / 1_000_000, nanos % 1_000_000)
         .trim_end_matches('0')

@@ -109,14 +109,14 @@ use seedbed_storage::{EngineError, Lsn};
 pub const FILE_NAME: &str = "replicated.log";
 
 /// The header fields that identify the log's first file.
-pub const FILE_KIND: FileKind = FileKind {
+pub(crate) const FILE_KIND: FileKind = FileKind {
     magic: *b"seedrepl",
     version: 1,
     name: "a replicated log",
 };
 
 /// The header fields that identify each subsequent file.
-pub const SEGMENT_KIND: FileKind = FileKind {
+pub(crate) const SEGMENT_KIND: FileKind = FileKind {
     magic: *b"seedrseg",
     version: 1,
     name: "a segment of a replicated log",
@@ -126,13 +126,13 @@ pub const SEGMENT_KIND: FileKind = FileKind {
 /// limit is small because entries are shipped as soon as they are durable, and only a follower that
 /// reconnects needs older ones. In a simulation with many replicas, a small limit also keeps their
 /// logs in the processor's cache.
-pub const RECENT: Limit = Limit {
+pub(crate) const RECENT: Limit = Limit {
     entries: 256,
     bytes: 1 << 20,
 };
 
 /// The minimum distance in bytes between two marks of the sparse index.
-pub const MARK_EVERY_BYTES: u64 = 16 * 1024;
+pub(crate) const MARK_EVERY_BYTES: u64 = 16 * 1024;
 
 /// One replica's copy of the replicated log. See the [module](self) documentation.
 ///

@@ -54,7 +54,7 @@ use index::Index;
 use sealed::{SEAL_BYTES, Seal};
 
 /// The header fields that identify a table file.
-pub const TABLE_KIND: FileKind = FileKind {
+pub(crate) const TABLE_KIND: FileKind = FileKind {
     magic: *b"seedblst",
     version: 1,
     name: "a sorted table of an LSM tree",

@@ -36,7 +36,7 @@ pub enum RangeEnd {
 impl KeyRange {
     /// Returns whether the whole range is before `key`.
     #[inline]
-    pub fn is_before(&self, key: &[u8]) -> bool {
+    pub(crate) fn is_before(&self, key: &[u8]) -> bool {
         match self.end {
             RangeEnd::Inclusive => *self.largest < *key,
             RangeEnd::Exclusive => *self.largest <= *key,
@@ -51,12 +51,12 @@ impl KeyRange {
     }
 
     /// Returns whether the two ranges have any keys in common.
-    pub fn overlaps(&self, other: &Self) -> bool {
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
         !self.is_before(&other.smallest) && !other.is_before(&self.smallest)
     }
 
     /// Returns the smallest range that covers both ranges.
-    pub fn hull(&self, other: &Self) -> Self {
+    pub(crate) fn hull(&self, other: &Self) -> Self {
         let smallest = self.smallest.clone().min(other.smallest.clone());
         let (largest, end) = match (self.end, other.end) {
             (RangeEnd::Unbounded, _) | (_, RangeEnd::Unbounded) => {

@@ -39,7 +39,8 @@ use seedbed_text::{Text, text};
 
 pub use backlog::has_stuck_consumer;
 pub use records::{Damage, DamageKind, DamageLog};
-pub use recovery::{check_recovery, needs_twin, recovery_time};
+pub use recovery::{check_recovery, needs_twin};
+pub(crate) use recovery::recovery_time;
 
 use super::story::user;
 use super::{

@@ -67,7 +67,7 @@ pub fn needs_twin(question: &Question<'_>) -> bool {
 /// Returns the time from the end of the last trigger until goodput was normal, or until the load
 /// ended if it never was. Returns `None` if recovery cannot be checked. The requests before the
 /// first trigger take the place of a twin.
-pub fn recovery_time(question: &Question<'_>) -> Option<Span> {
+pub(crate) fn recovery_time(question: &Question<'_>) -> Option<Span> {
     check_recovery(question, &System::default()).1
 }
 

@@ -161,7 +161,7 @@ pub fn tagged(value: Value, tag: i64) -> Value {
 }
 
 /// Splits a value into the value proper and its tag, if it is [`tagged`].
-pub fn untagged(value: &Value) -> (&Value, Option<i64>) {
+pub(crate) fn untagged(value: &Value) -> (&Value, Option<i64>) {
     match value.as_list() {
         Some([mark, value, Value::Int(tag)]) if mark.as_text() == Some(TAG) => (value, Some(*tag)),
         _ => (value, None),

@@ -50,7 +50,8 @@ mod view;
 
 use seedbed_text::{Text, text};
 
-pub use access::{Access, tagged, untagged};
+pub use access::{Access, tagged};
+pub(crate) use access::untagged;
 pub use anomaly::{AnomalyKind, Dependency, DependencyKind, IsolationAnomaly, Names};
 pub use level::{CATALOG, IsolationLevel};
 pub use report::{IsolationReport, LevelVerdict};

@@ -7,7 +7,7 @@ use crate::history::History;
 
 /// The line numbers of a witness, starting at 1.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct WitnessLines {
+pub(crate) struct WitnessLines {
     /// The lines on which the witness's operations begin and end, in order.
     pub witness: Vec<u64>,
     /// The line on which the history became impossible. This is the end of the culprit, or its
@@ -18,7 +18,7 @@ pub struct WitnessLines {
 impl WitnessLines {
     /// Returns the line numbers of `witness`. `lines` holds the line number of each position in the
     /// history. Positions beyond the end of `lines` have no line number.
-    pub fn new(history: &History, witness: &Witness, lines: &[u64]) -> Self {
+    pub(crate) fn new(history: &History, witness: &Witness, lines: &[u64]) -> Self {
         let line = |place: crate::history::Place| lines.get(place.0 as usize).copied();
         let operations = witness.operations.iter();
         let mut all: Vec<u64> = operations

@@ -67,7 +67,7 @@ mod search;
 #[cfg(test)]
 mod tests;
 
-pub use lines::WitnessLines;
+pub(crate) use lines::WitnessLines;
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -113,7 +113,7 @@ impl Core {
 /// Returns a minimal set of operations that proves a violation found by `check`. `hint` lists the
 /// operations in the checker's own proof, with the culprit last. Returns `None` if `check` finds no
 /// violation within the budget, or relies on the replicas' final contents.
-pub fn minimise(question: &Question<'_>, check: Check, hint: &[OperationId]) -> Option<Core> {
+pub(crate) fn minimise(question: &Question<'_>, check: Check, hint: &[OperationId]) -> Option<Core> {
     CoreSearch::new(question, check).core(hint)
 }
 
@@ -198,7 +198,7 @@ fn basis_of_total(history: &History, read: &Operation) -> Vec<OperationId> {
 }
 
 /// Returns the checker's own account of the violation, with times expressed according to `clock`.
-pub fn retell(question: &Question<'_>, found: &Witness, clock: Clock<'_>) -> Witness {
+pub(crate) fn retell(question: &Question<'_>, found: &Witness, clock: Clock<'_>) -> Witness {
     let mut found = found.clone();
     if clock == Clock::Times {
         return found;

@@ -83,7 +83,7 @@ use seedbed_view::view::IncidentKind;
 
 pub use explain::{About, Reason};
 pub use lab::{Hands, Lab, OneByOne, Open, Watch};
-pub use tell::ShrunkJson;
+pub(crate) use tell::ShrunkJson;
 
 pub(super) use explain::delivered_at_once;
 use lab::{Goal, Requirements, incident_kinds, is_online};

@@ -26,7 +26,7 @@ const SCHEMA: u32 = 1;
 
 /// The JSON representation of a shrunk run.
 #[derive(Clone, Debug, Serialize)]
-pub struct ShrunkJson<'a> {
+pub(crate) struct ShrunkJson<'a> {
     /// The format version, which is 1.
     pub schema: u32,
     /// The catalog name or file of the original scenario.

@@ -23,7 +23,7 @@ use crate::text;
 use crate::theme::{Theme, Tint};
 
 /// The symbols of the picture and their meanings.
-pub const LEGEND: &[(&str, &str)] = &[
+pub(crate) const LEGEND: &[(&str, &str)] = &[
     ("★ ● ◇ ■", "leader or head, other replica, client, service"),
     ("◇ user ×64", "the 64 clients of a load"),
     ("× ○ ◌", "down, paused, starting"),

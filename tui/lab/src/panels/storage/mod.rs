@@ -30,7 +30,7 @@ mod tree;
 const LABEL: usize = 11;
 
 /// The minimum width at which two nodes are shown side by side.
-pub const TWO_STORES: u16 = 98;
+pub(crate) const TWO_STORES: u16 = 98;
 /// The minimum width for two nodes in a scenario that compares them.
 const TWO_COMPARED: u16 = 76;
 
