@@ -66,7 +66,7 @@ fn cell(name: &str, level: &str) -> Result<&'static str, String> {
     let verdicts = run.outcome().verdicts;
     let verdict = verdicts.iter().find(|it| it.check == "serializable");
     let is_serializable = verdict
-        .and_then(|it| it.ruling())
+        .and_then(seedbed_report::VerdictReport::ruling)
         .ok_or_else(|| format!("{name} has no verdict with {level}"))?;
     let measures =
         ["aborts", "lock-wait-time"].map(|it| (bounds::find(it).expect("a measure"), Subject::Run));

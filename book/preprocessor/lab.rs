@@ -5,7 +5,6 @@ use crate::expand::{Lab, ReportText, require_phrases};
 use crate::figure;
 use crate::guarantees;
 use crate::logs;
-use seedbed_view::draw::Theme;
 use seedbed_checkers::checkers::{Finding, Model, Order, Question, Setting, guarantee};
 use seedbed_explain::search::why;
 use seedbed_import::{self as import, Hints};
@@ -19,6 +18,7 @@ use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed};
 use seedbed_tools::compare::{self, Comparison};
 use seedbed_tools::draw;
+use seedbed_view::draw::Theme;
 
 /// The seed that the program uses by default.
 const DEFAULT_SEED: u64 = 1;

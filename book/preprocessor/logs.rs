@@ -1,10 +1,10 @@
 //! A table that compares one scenario across all kinds of replication log.
 
-use seedbed_text::words::grouped;
 use seedbed_model::file;
 use seedbed_report::Number;
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::Seed;
+use seedbed_text::words::grouped;
 
 /// The names of the kinds of log, as written in scenario files.
 const KINDS: [&str; 6] = [
@@ -35,7 +35,7 @@ pub(crate) fn table(text: &str, seed: Seed) -> Result<String, String> {
             _ => "–".to_owned(),
         };
         let has_settled = report.verdicts.iter().find(|it| it.check == "convergence");
-        let differing = match has_settled.and_then(|it| it.ruling()) {
+        let differing = match has_settled.and_then(seedbed_report::VerdictReport::ruling) {
             Some(_) => grouped(report.divergence.map_or(0, |it| it.keys)),
             None => "it stopped".to_owned(),
         };

@@ -5,7 +5,7 @@ use anyhow::{Context, bail};
 use seedbed_query::encodings::{self, Encoding};
 use seedbed_query::{Database, Layout, Options, Rows, Value};
 use seedbed_sim::Seed;
-use seedbed_workbench::{DISK_BYTES_DEFAULT, render, sample, simulated_disk};
+use seedbed_workbench::{DISK_BYTES_DEFAULT, sample, simulated_disk};
 
 use crate::expand::html;
 
@@ -134,7 +134,9 @@ fn encoding_sizes(database: &mut Database<'_>) -> anyhow::Result<String> {
         text += &format!("\n| `{name}` |");
         for &encoding in Encoding::ALL {
             let size = encoding.size_bytes(&values);
-            let size = size.map_or("–".to_owned(), |it| seedbed_text::words::grouped(it as u64));
+            let size = size.map_or("–".to_owned(), |it| {
+                seedbed_text::words::grouped(it as u64)
+            });
             let mark = if encoding == best { "**" } else { "" };
             text += &format!(" {mark}{size}{mark} |");
         }

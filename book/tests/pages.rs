@@ -323,7 +323,8 @@ fn a_query_shows_its_output_and_fails_its_page_if_a_claim_is_wrong() {
         ("claim='42 < product[a]'", command, "claims"),
         ("chart=true", command, "draw a chart"),
         ("", "seedbed query 'SELECT nothing'", "nothing"),
-        ("", "seedbed run ddia/5-3", "must begin"),
+        ("", "seedbed run ddia/5-3", "cannot be recorded"),
+        ("", "cargo run", "must begin"),
     ] {
         let problems = expand(options, command).expect_err(options);
         assert_eq!(problems[0].line, 2);

@@ -4,6 +4,7 @@ use seedbed_sim::Seed;
 
 use seedbed_explain::sweep::*;
 use seedbed_model::catalog;
+use seedbed_report::replay_command;
 use seedbed_session::{self as session, Keep};
 
 fn header(seeds: &str, until: Until, shard: &str) -> Header {

@@ -2,11 +2,11 @@
 
 use std::fmt::Write as _;
 
-use seedbed_view::draw::Theme;
 use seedbed_model::file;
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, Seed};
 use seedbed_tools::draw::{self, Frame};
+use seedbed_view::draw::Theme;
 use seedbed_view::view::ProtocolSection;
 
 use crate::runs::{changed, finished, run, text};

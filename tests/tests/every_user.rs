@@ -51,13 +51,17 @@ fn outcome(text: &str, expectations: &str) -> Report {
 }
 
 fn met(report: &Report) -> Vec<Option<bool>> {
-    report.expectations.iter().map(|one| one.met()).collect()
+    report
+        .expectations
+        .iter()
+        .map(seedbed_report::ExpectationReport::met)
+        .collect()
 }
 
 fn doubted(text: &str, expectations: &str) -> Vec<String> {
     let verdicts = outcome(text, expectations).verdicts.into_iter();
     verdicts
-        .filter(|one| one.is_undecided())
+        .filter(seedbed_report::VerdictReport::is_undecided)
         .map(|one| one.check.to_string())
         .collect()
 }

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use seedbed_model::cluster::Hosted;
 use seedbed_base::inspect::{Inspect, Rest, Status};
 use seedbed_base::kv;
 use seedbed_explain::search::shrink::{Lab, OneByOne, shrink};
 use seedbed_explain::search::why;
 use seedbed_explain::sweep::{self, EffectTally, Header, Repeat, Seeds, Tally, Until};
+use seedbed_model::cluster::Hosted;
 use seedbed_model::families::ExternalProtocol;
 use seedbed_model::file::{self, Scenario};
 use seedbed_search::*;

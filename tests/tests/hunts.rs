@@ -3,13 +3,13 @@
 use std::fs;
 use std::ops::Range;
 
-use seedbed_search::Hazard;
 use seedbed_explain::search::every_fault::{EveryFault, Searched};
 use seedbed_explain::search::hunt::Hunt;
 use seedbed_explain::search::shrink::OneByOne;
 use seedbed_explain::sweep::{Header, Seeds, Until};
 use seedbed_model::file::{self, Scenario};
 use seedbed_model::promises::{self, Mode};
+use seedbed_search::Hazard;
 use seedbed_sim::{Fault, InFlight, Seed};
 use seedbed_single_leader::Planted;
 use seedbed_test_size as size;

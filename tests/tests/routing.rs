@@ -93,13 +93,13 @@ fn each_strategy_keeps_what_it_promises_and_no_more() {
         let runs: Vec<Session> = runs.collect();
         for check in keeps {
             assert!(
-                runs.iter().all(|run| holds(&run, check)),
+                runs.iter().all(|run| holds(run, check)),
                 "{routing} breaks {check}"
             );
         }
         for check in breaks {
             assert!(
-                !runs.iter().all(|run| holds(&run, check)),
+                !runs.iter().all(|run| holds(run, check)),
                 "{routing} keeps {check}"
             );
         }

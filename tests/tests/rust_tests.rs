@@ -1,10 +1,10 @@
 //! Tests what the test runner shares with other crates: its trace files, and the checkers.
 
-use seedbed_view::draw::Theme;
 use seedbed_checkers::invariant::{Function, Model, Value, linearizable};
 use seedbed_search::*;
 use seedbed_test_size as size;
 use seedbed_tools::recorded::RecordedRun;
+use seedbed_view::draw::Theme;
 
 /// A register on n0, of which the other node has a copy. A write is `Some`, and a read is `None`.
 struct Register {

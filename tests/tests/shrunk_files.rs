@@ -84,7 +84,10 @@ fn randomised(family: &str, events_max: u64) -> impl Iterator<Item = (&'static s
 fn failures(family: &str, scenarios: &[(&str, Scenario)], count: usize) -> Vec<String> {
     let is_failing = |(seed, (_, scenario)): &(u64, &(&str, Scenario))| {
         let report = report(scenario, *seed);
-        report.verdicts.iter().any(|it| it.is_violated())
+        report
+            .verdicts
+            .iter()
+            .any(seedbed_report::VerdictReport::is_violated)
     };
     let candidates = (2..2_000).zip(scenarios.iter().cycle());
     let failing: Vec<_> = candidates.filter(is_failing).take(count).collect();

@@ -108,7 +108,7 @@
 //!
 //! # Bounds
 //!
-//! - At most [`UNACKNOWLEDGED_MAX`] entries are in flight along the chain. The head rejects further
+//! - At most [`replica::UNACKNOWLEDGED_MAX`] entries are in flight along the chain. The head rejects further
 //!   writes.
 //! - Only one replica at a time joins from outside. Others retry later.
 //! - A client has one write outstanding, and queues up to
@@ -152,6 +152,5 @@ pub use node::Node;
 use node::{Cx, Handled};
 pub use note::Note;
 pub use replica::Replica;
-pub(crate) use replica::UNACKNOWLEDGED_MAX;
 pub use settings::SETTINGS;
 pub use settings::Settings;

@@ -62,6 +62,7 @@ impl Clusters {
     }
 
     /// Returns the replicas of a key in all clusters, after all membership changes have completed.
+    #[cfg(test)]
     pub(crate) fn replicas_of(&self, key: &[u8]) -> Vec<NodeId> {
         self.replicas_at(key, Span::MAX)
     }

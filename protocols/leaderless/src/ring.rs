@@ -148,6 +148,7 @@ impl Ring {
     }
 
     /// Returns the nodes that stand in for a segment's unreachable replicas, in order.
+    #[cfg(test)]
     pub(crate) fn fallbacks(&self, segment: Segment) -> &[NodeId] {
         &self.fallbacks[segment.0 as usize]
     }
@@ -175,22 +176,6 @@ impl Ring {
     pub(crate) fn segments_of(&self, node: NodeId) -> impl Iterator<Item = Segment> + '_ {
         let segments = self.segments.get(node.index());
         segments.map_or(&[][..], Vec::as_slice).iter().copied()
-    }
-
-    /// Returns the ranges that a segment covers, in thousandths of the ring. The first segment also
-    /// covers the range after the last token.
-    pub(crate) fn extents(&self, segment: Segment) -> Vec<(u64, u64)> {
-        let thousandth = |hash: u64| ((u128::from(hash) * 1000) >> 64) as u64;
-        let end = |index: usize| self.tokens.0.get(index).map(|(end, _)| thousandth(*end));
-        let index = segment.0 as usize;
-        let own_end = end(index).unwrap_or(1000);
-        match index {
-            0 => vec![
-                (0, own_end),
-                (end(self.tokens.0.len() - 1).unwrap_or(0), 1000),
-            ],
-            _ => vec![(end(index - 1).unwrap_or(0), own_end)],
-        }
     }
 }
 

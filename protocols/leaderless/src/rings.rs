@@ -149,11 +149,6 @@ impl Rings {
         self.rings[0].segment_at(key_hash)
     }
 
-    /// Returns the final ring, after all changes.
-    pub(crate) fn last(&self) -> &Ring {
-        self.rings.last().expect("there is one")
-    }
-
     /// Returns the ring that results from all changes scheduled up to time `at`, measured from the
     /// start of the run.
     pub(super) fn planned_at(&self, at: Span) -> &Ring {

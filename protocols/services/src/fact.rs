@@ -112,6 +112,7 @@ impl Activity {
         cx.note(self.into_note(request, key));
     }
 
+    /// Returns the note that reports this fact about a request and a key.
     pub fn into_note(self, request: RequestId, key: Bytes) -> Note {
         Note::Fact {
             fact: Fact {

@@ -95,7 +95,7 @@
 //!   follower that is far behind costs the leader reads of its log file, but no memory.
 //! - The number of entries awaiting confirmation from followers is limited
 //!   ([`acknowledgement::UNACKNOWLEDGED_MAX`]). Further writes are rejected.
-//! - The number of reads waiting at a replica is limited ([`WAITING_READS_MAX`]). Further reads
+//! - The number of reads waiting at a replica is limited ([`reads::waiting::WAITING_READS_MAX`]). Further reads
 //!   immediately get the response that the replica is behind. The number of [long
 //!   reads](long_reads) is also limited. These may block a follower from applying entries for as
 //!   long as they run.
@@ -162,7 +162,6 @@ pub use clients::token_store::TokenStore;
 pub use elections::{handover, parking, voting as election};
 pub use node::Node;
 pub use reads::long_reads;
-pub(crate) use reads::waiting::WAITING_READS_MAX;
 pub use replica::Replica;
 pub use settings::{
     ARBITER, Acknowledgement, Apply, ArbiterConfig, Arbitration, Cascade, Choice, Choose,

@@ -70,14 +70,9 @@ pub struct Milestones {
 impl EngineStats {
     /// Returns the bytes written to files per byte of user data written, or `None` before the first
     /// write.
+    #[cfg(test)]
     pub(crate) fn write_amplification(&self) -> Option<f64> {
         ratio(self.written_bytes, Some(self.user_bytes))
-    }
-
-    /// Returns the bytes read from files per byte returned to the user, or `None` before the first
-    /// result.
-    pub(crate) fn read_amplification(&self) -> Option<f64> {
-        ratio(self.read_bytes, Some(self.answered_bytes))
     }
 
     /// Returns the bytes stored in files per byte of live keys and values, or `None` if there is no

@@ -59,9 +59,9 @@
 //!
 //! # Bounds
 //!
-//! The leader sends a follower at most [`WINDOW`] unacknowledged transactions. Later transactions
+//! The leader sends a follower at most [`leader::WINDOW`] unacknowledged transactions. Later transactions
 //! are read back from the leader's engine when the window allows. A client has at most
-//! [`OPEN_CALLS_MAX`] open calls. The host bounds the inboxes.
+//! [`client::OPEN_CALLS_MAX`] open calls. The host bounds the inboxes.
 //!
 //! # Differences from real systems
 //!
@@ -98,10 +98,8 @@ pub mod triggers;
 mod tests;
 
 pub use client::Client;
-pub(crate) use client::OPEN_CALLS_MAX;
 pub use config::{ClientConfig, Config, Planted, ReplicaConfig, Routing};
 pub use kind::{LogKind, Unsafe};
-pub(crate) use leader::WINDOW;
 pub use message::{Message, Timer};
 pub use node::Node;
 pub use note::Note;

@@ -240,7 +240,9 @@ pub fn lost_between<'a>(
 
 /// The identity of a log entry.
 pub struct EntryId {
+    /// The epoch in which it was written.
     pub epoch: u64,
+    /// Its place in the log.
     pub index: u64,
 }
 

@@ -4,8 +4,8 @@
 use std::borrow::Cow;
 use std::error::Error;
 
-use seedbed_text::diagnostic::{Origin, Problem, Diagnostic};
 use seedbed_model::file;
+use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 
 use super::{
     Answer, DiagnosisExercise, Exercise, Kind, ProgramExercise, configure, diagnose, find, predict,

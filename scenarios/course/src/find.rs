@@ -6,12 +6,12 @@
 //! `rules.toml` contains `bug` (a name from [`bugs::CATALOG`]), `steps_max` and `par` (the number
 //! of steps in the solution).
 
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::CheckId;
 use seedbed_model::families::bugs::{self, Bug};
 use seedbed_model::file::reader::Table;
 use seedbed_model::file::{self, Scenario, ScenarioErrors};
 use seedbed_report::VerdictReport;
+use seedbed_text::words::plural;
 
 use super::exercise::count;
 use super::simulation::FinishedRun;

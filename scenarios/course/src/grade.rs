@@ -1,8 +1,8 @@
 //! The result of grading one answer.
 
-use seedbed_text::diagnostic::Diagnostic;
 use seedbed_model::file::ScenarioErrors;
 use seedbed_report::text::paragraph;
+use seedbed_text::diagnostic::Diagnostic;
 use serde::{Deserialize, Serialize};
 
 use super::Variant;

@@ -6,8 +6,8 @@
 
 use std::ops::Range;
 
-use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_model::file::{self, Scenario, alternatives};
+use seedbed_text::diagnostic::{Origin, Problem};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 

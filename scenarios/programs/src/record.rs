@@ -195,19 +195,9 @@ impl Record {
         result
     }
 
-    /// Gives a new instance the first `count` inputs of the first node, and returns whether any
-    /// output differs from the record. This notices randomness that the exact tier cannot see, such
-    /// as a processor's own. Without a program in that tier, it returns `false`.
-    pub(crate) fn differs_when_repeated(&self, count: usize) -> bool {
-        let paths = self.tree().first_paths();
-        let differs = |(program, path): (Arc<dyn Program>, &Vec<usize>)| {
-            self.differs_on(&*program, &path[..count.min(path.len())])
-        };
-        self.exact_program().zip(paths.first()).is_some_and(differs)
-    }
-
-    /// Works like [`differs_when_repeated`](Self::differs_when_repeated), for all inputs of all nodes
-    /// in the first run. Returns the name of a node that differs.
+    /// Gives new instances the inputs of the first run, and returns the name of a node whose output
+    /// differs from the record. This notices randomness that the exact tier cannot see, such as a
+    /// processor's own. Without a program in that tier, it returns `None`.
     pub fn unrepeatable_node(&self) -> Option<String> {
         let paths = self.tree().first_paths();
         let program = self.exact_program()?;

@@ -117,7 +117,7 @@ impl ChangedRun {
         };
         let labels = |checks: &[CheckId]| CheckId::labels(checks.iter().copied()).join(", ");
         if !self.settings.is_empty() {
-            out.paragraph(&padded("set"), &self.settings.join(", "));
+            out.paragraph(padded("set"), self.settings.join(", "));
         }
         for (label, items) in [
             ("cured", cured),
@@ -125,7 +125,7 @@ impl ChangedRun {
             ("not cured", &self.still_violated),
         ] {
             if !items.is_empty() {
-                out.paragraph(&padded(label), &labels(items));
+                out.paragraph(padded(label), labels(items));
             }
         }
         let (doubt, reason) = self.doubt().unwrap_or_default();
@@ -148,7 +148,7 @@ impl ChangedRun {
             ),
         ] {
             if !items.is_empty() {
-                out.paragraph(&padded(label), &format!("{} ({remark})", labels(items)));
+                out.paragraph(padded(label), format!("{} ({remark})", labels(items)));
             }
         }
         let effects = [
@@ -171,7 +171,7 @@ impl ChangedRun {
         for (label, paragraph) in &self.effects {
             match *label {
                 "" => out.paragraph("", paragraph),
-                _ => out.paragraph(&padded(label), paragraph),
+                _ => out.paragraph(padded(label), paragraph),
             }
         }
     }

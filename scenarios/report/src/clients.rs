@@ -1,9 +1,9 @@
 //! The part of a report that describes what clients saw: stale reads, outages and lost updates.
 
-use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::history::History;
 use seedbed_checkers::measures::{Access, Availability, Selection, widest_affected, worst_outage};
 use seedbed_sim::Span;
+use seedbed_text::words::{grouped, plural};
 use serde::Serialize;
 
 use super::Report;
@@ -54,7 +54,7 @@ pub(super) fn render(out: &mut Page, report: &Report) {
     let mut rows = |name: &str, texts: Vec<String>| {
         for (index, text) in texts.iter().enumerate() {
             let name = if index == 0 { name } else { "" };
-            out.paragraph(&format!("{name:<9}"), text);
+            out.paragraph(format!("{name:<9}"), text);
         }
     };
     // For transactions, the isolation and atomicity checks cover stale reads and lost updates. So

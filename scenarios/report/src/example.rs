@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::isolation::IsolationLevel;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::width;
+use seedbed_text::words::plural;
 use seedbed_text::{Part, Text};
 
 use super::page::Page;
@@ -125,8 +125,8 @@ pub(super) fn render(
     let omitted = story_count - order.iter().filter(|it| **it < story_count).count();
     if omitted > 0 && report.summary.is_empty() {
         out.paragraph(
-            &format!("  {:>column$}  ", "…"),
-            &format!("and {}", plural(omitted as u64, "other event")),
+            format!("  {:>column$}  ", "…"),
+            format!("and {}", plural(omitted as u64, "other event")),
         );
     }
     for remark in remarks {

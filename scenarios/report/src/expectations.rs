@@ -233,7 +233,7 @@ pub(super) fn render(out: &mut Page, report: &Report, change: Option<&ChangedRun
     for expectation in &report.expectations {
         if let Some(reason) = expectation.why_untested(report) {
             let text = format!("{expectation}; {reason}");
-            out.paragraph(&pad("UNTESTED", 12), &text);
+            out.paragraph(pad("UNTESTED", 12), &text);
             continue;
         }
         let (mark, text) = match expectation.outcome() {
@@ -252,18 +252,18 @@ pub(super) fn render(out: &mut Page, report: &Report, change: Option<&ChangedRun
             Outcome::OutOfBounds | Outcome::Failed => ("NOT MET", expectation.with_finding()),
             Outcome::NotJudged => ("NOT CHECKED", expectation.with_finding()),
         };
-        out.paragraph(&pad(mark, 12), &text);
+        out.paragraph(pad(mark, 12), &text);
     }
     for check in report.unexpected() {
         let text = format!("{check} is violated, which the file does not expect");
-        out.paragraph(&pad("NOT MET", 12), &text);
+        out.paragraph(pad("NOT MET", 12), &text);
     }
     if let Some(allowance) = report.allowance() {
-        out.paragraph(&pad("allowed", 12), &allowance);
+        out.paragraph(pad("allowed", 12), &allowance);
     }
     out.line("");
     match change {
-        Some(change) => out.paragraph("", &change.conclusion()),
+        Some(change) => out.paragraph("", change.conclusion()),
         None => conclusion(out, report),
     }
 }
@@ -285,7 +285,7 @@ fn conclusion(out: &mut Page, report: &Report) {
     };
     out.paragraph(
         "",
-        &format!("{text} (exit status {}).", report.exit_status()),
+        format!("{text} (exit status {}).", report.exit_status()),
     );
     if !cured.is_empty() {
         let (hold, tables) = if cured.len() == 1 {
@@ -293,7 +293,7 @@ fn conclusion(out: &mut Page, report: &Report) {
         } else {
             ("hold", "their [[expect]] tables")
         };
-        out.paragraph("", &format!(
+        out.paragraph("", format!(
             "{} {hold} in this run, but the file still expects a violation. If you meant to remove the anomaly, set \
              verdict = \"holds\" in {tables}.",
             cured.join(" and ")

@@ -1,11 +1,11 @@
 //! Reports the time that writes spent waiting at their leader, and the cost of each leader change.
 
-use seedbed_text::words::plural;
 use seedbed_checkers::failovers::{Failover, Recoverable, Vacancy};
 use seedbed_checkers::history::{Value, without_padding};
 use seedbed_checkers::measures::Percentiles;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::pad;
+use seedbed_text::words::plural;
 use seedbed_text::{Text, text};
 use serde::Serialize;
 
@@ -207,7 +207,7 @@ pub(super) fn commits(out: &mut Page, report: Option<&CommitReport>) {
     };
     out.section("What acknowledged writes waited for at the leader");
     let writes = plural(report.count, "write");
-    out.paragraph("", &format!("{writes}; the leader {}.", report.mode));
+    out.paragraph("", format!("{writes}; the leader {}.", report.mode));
     let row = |name: &str, wait: WaitReport| Row {
         name: pad(name, 14),
         cells: [wait.p50_us, wait.p90_us, wait.p99_us, wait.max_us]
@@ -245,11 +245,11 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
                 label_when_deposed(before)
             )
         };
-        out.paragraph("", &format!("Epoch {epoch}: {head}"));
-        out.paragraph("  outage       ", &outage(failover));
-        out.paragraph("  lost         ", &lost(failover));
+        out.paragraph("", format!("Epoch {epoch}: {head}"));
+        out.paragraph("  outage       ", outage(failover));
+        out.paragraph("  lost         ", lost(failover));
         if !failover.parked.is_empty() {
-            out.paragraph("  parked       ", &parked(failover));
+            out.paragraph("  parked       ", parked(failover));
         }
         if failover.two_led_ms > 0.0 {
             let words = format!("for {}", length(failover.two_led_ms));
@@ -261,7 +261,7 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
         }
     }
     for vacancy in &report.vacancies {
-        out.paragraph("", &vacancy.in_words());
+        out.paragraph("", vacancy.in_words());
     }
 }
 

@@ -303,7 +303,7 @@ impl Report {
     }
 
     /// Returns the verdict of a check, or of the check with a given label.
-    pub fn verdict<C>(&self, check: C) -> Option<&VerdictReport>
+    pub fn verdict<C: Copy>(&self, check: C) -> Option<&VerdictReport>
     where
         CheckId: PartialEq<C>,
     {

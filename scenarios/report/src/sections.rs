@@ -1,8 +1,8 @@
 //! Renders the sections of a protocol family in a report, without depending on any particular
 //! section.
 
-use seedbed_text::words::plural;
 use seedbed_text::layout::{pad, shorten, width};
+use seedbed_text::words::plural;
 use seedbed_view::view::{
     FactView, GraphView, ProtocolSection, RowView, SectionKind, SectionView, SeriesView,
     StorageView, TableView,
@@ -128,7 +128,7 @@ fn table(out: &mut Page, section: &ProtocolSection, view: &TableView, lines_max:
         if !out.is_compact {
             out.line("");
         }
-        out.paragraph("", &notes.join("; "));
+        out.paragraph("", notes.join("; "));
     }
 }
 
@@ -158,7 +158,7 @@ fn storage(out: &mut Page, section: &ProtocolSection, engines: &[StorageView], r
         if index > 0 {
             out.line("");
         }
-        out.paragraph("", &format!("{}: {}", chart.title, chart.aside));
+        out.paragraph("", format!("{}: {}", chart.title, chart.aside));
         let omitted = chart.bars.rows.len().saturating_sub(rows_max);
         chart.bars.rows.truncate(rows_max);
         chart_contents(out, &chart);
@@ -179,21 +179,21 @@ fn chart_contents(out: &mut Page, view: &SectionView) {
     let name = |text: &str| format!("{}  ", pad(&shorten(text, NAME_MAX), names));
     rows(out, view, &name);
     for fact in &view.facts {
-        out.paragraph(&name(&fact.label), &fact.text);
+        out.paragraph(name(&fact.label), &fact.text);
     }
     let legend = view.bars.legend.iter();
     let legend = legend.map(|(kind, words)| format!("{} {words}", kind.sign()));
     let scale = Some(view.bars.scale.clone()).filter(|scale| !scale.is_empty());
     let legend: Vec<String> = legend.chain(scale).collect();
     if !legend.is_empty() {
-        out.paragraph("", &legend.join(", "));
+        out.paragraph("", legend.join(", "));
     }
 }
 
 fn rows(out: &mut Page, view: &SectionView, name: &dyn Fn(&str) -> String) {
     let columns = view.columns(BOXES_MAX.min(out.columns() - width(&name("")) - 2));
     if let Some(first) = columns.first().filter(|first| *first > 1) {
-        out.paragraph(&name(""), &format!("from {first} on"));
+        out.paragraph(name(""), format!("from {first} on"));
     }
     for mark in &view.marks {
         if let Some(column) = columns.at(mark.at) {
@@ -211,6 +211,6 @@ fn rows(out: &mut Page, view: &SectionView, name: &dyn Fn(&str) -> String) {
         } else {
             pad(&boxes, columns.count())
         };
-        out.paragraph(&format!("{}{boxes}  ", name(&row.name)), &row.note);
+        out.paragraph(format!("{}{boxes}  ", name(&row.name)), &row.note);
     }
 }

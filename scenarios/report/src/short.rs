@@ -40,16 +40,16 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
             .iter()
             .filter(|it| length_ms(it) >= NOTABLE_VACANCY_MS);
         if let Some(vacancy) = notable.max_by_key(length_ms) {
-            out.paragraph(&label("Failover"), vacancy.in_words() + ".");
+            out.paragraph(label("Failover"), vacancy.in_words() + ".");
         }
         for warning in report.further_warnings() {
-            out.paragraph(&label("Warning"), warning);
+            out.paragraph(label("Warning"), warning);
         }
         expectations(out, report, change);
-        out.paragraph(&label("seed"), &report.seed.to_string());
-        out.paragraph(&label("digest"), &report.digest);
+        out.paragraph(label("seed"), report.seed.to_string());
+        out.paragraph(label("digest"), &report.digest);
         if let Some(tier) = text::tier(report) {
-            out.paragraph(&label("tier"), &tier);
+            out.paragraph(label("tier"), &tier);
         }
         // The command is not wrapped, so that it can be pasted.
         let replay = change.map_or_else(
@@ -57,7 +57,7 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
             |change| change.replay.clone(),
         );
         out.line(&format!("{}{replay}", label("replay")));
-        out.paragraph(&label("more"), "add --details");
+        out.paragraph(label("more"), "add --details");
     })
 }
 
@@ -80,10 +80,10 @@ pub(super) fn answer(out: &mut Page, report: &Report, word: &str, change: Option
     let headline = headline(report);
     match headline.split_once('\n') {
         Some((first, log)) => {
-            out.paragraph(&label(word), headline.start(first.len()));
-            (log.lines()).for_each(|line| out.paragraph(&label("  |"), line.trim()));
+            out.paragraph(label(word), headline.start(first.len()));
+            (log.lines()).for_each(|line| out.paragraph(label("  |"), line.trim()));
         }
-        None => out.paragraph(&label(word), headline + "."),
+        None => out.paragraph(label(word), headline + "."),
     }
     let verdict = headline_verdict(report);
     // An incident that violates no check, such as a split brain, leads to those that follow it.
@@ -97,7 +97,7 @@ pub(super) fn answer(out: &mut Page, report: &Report, word: &str, change: Option
         .or(report.diagnoses.first());
     match diagnosis {
         Some(it) => {
-            out.paragraph(&label("Cause"), &it.cause);
+            out.paragraph(label("Cause"), &it.cause);
             cure(out, &label("Cure"), &it.cure, &it.cure_effect);
             for other in &it.other_cures {
                 cure(out, &label("  or"), &other.cure, &other.cost);
@@ -107,13 +107,13 @@ pub(super) fn answer(out: &mut Page, report: &Report, word: &str, change: Option
             .cause
             .iter()
             .take(1)
-            .for_each(|it| out.paragraph(&label("Cause"), it)),
+            .for_each(|it| out.paragraph(label("Cause"), it)),
     }
     if let Some(change) = change {
         change.render_effects(out, label);
     }
     if verdict.is_none() && (diagnosis.is_none() || report.has_keys) && report.summary.len() > 1 {
-        out.paragraph(&label("Load"), Text::join(&report.summary[1..], " "));
+        out.paragraph(label("Load"), Text::join(&report.summary[1..], " "));
     }
 
     let sections = &report.protocol_sections[..];
@@ -140,7 +140,7 @@ fn cure(out: &mut Page, label: &str, settings: &[String], effect: impl Piece) {
         // The options are not wrapped, so that they can be pasted.
         let options = with_settings(String::new(), settings);
         out.line(&format!("{label}{}", options.trim_start()));
-        out.paragraph(&" ".repeat(label.len()), effect);
+        out.paragraph(" ".repeat(label.len()), effect);
     }
 }
 
@@ -149,7 +149,7 @@ fn other_verdicts(out: &mut Page, report: &Report) {
     let mut unnamed = Vec::new();
     for (index, group) in groups.iter().enumerate() {
         if (1..=LISTED_MAX).contains(&index) {
-            out.paragraph(&label("Also"), harm(report, group[0]) + ".");
+            out.paragraph(label("Also"), harm(report, group[0]) + ".");
         }
         unnamed.extend(
             group[usize::from(index <= LISTED_MAX)..]
@@ -159,8 +159,8 @@ fn other_verdicts(out: &mut Page, report: &Report) {
     }
     if !unnamed.is_empty() {
         out.paragraph(
-            &label("Also"),
-            &format!("This violates {} too.", list(&unnamed)),
+            label("Also"),
+            format!("This violates {} too.", list(&unnamed)),
         );
     }
 
@@ -174,7 +174,7 @@ fn other_verdicts(out: &mut Page, report: &Report) {
     for same in Vec::from_iter(undecided).chunk_by(|one, next| one.reason() == next.reason()) {
         let checks = CheckId::labels(same.iter().map(|it| it.check)).join(", ");
         let reason = same[0].reason().cloned().unwrap_or_default();
-        out.paragraph(&label("Unknown"), text!("{checks}: {reason}"));
+        out.paragraph(label("Unknown"), text!("{checks}: {reason}"));
     }
     for (name, outcome) in [("Held", Some(true)), ("Untested", None)] {
         let verdicts = report
@@ -183,7 +183,7 @@ fn other_verdicts(out: &mut Page, report: &Report) {
             .filter(|it| it.outcome() == outcome && !it.is_undecided());
         let checks = CheckId::labels(verdicts.map(|it| it.check));
         if !checks.is_empty() {
-            out.paragraph(&label(name), &checks.join(", "));
+            out.paragraph(label(name), checks.join(", "));
         }
     }
 }
@@ -209,14 +209,14 @@ fn expectations(out: &mut Page, report: &Report, change: Option<&ChangedRun>) {
             ),
             _ => ("NOT MET", it.with_finding()),
         };
-        out.paragraph(&label(name), &text);
+        out.paragraph(label(name), &text);
     }
     for (name, text) in [
         ("Allowed", report.allowance()),
         ("Expected", report.status_sentence()),
     ] {
         if let Some(text) = text {
-            out.paragraph(&label(name), &text);
+            out.paragraph(label(name), &text);
         }
     }
 }

@@ -157,7 +157,7 @@ impl<'a> Excerpt<'a> {
                     out.event(line.at(), column, &line.text);
                 }
             } else {
-                out.paragraph(&format!("  {:>column$}  ", "…"), &omission(lines));
+                out.paragraph(format!("  {:>column$}  ", "…"), omission(lines));
             }
         }
     }

@@ -7,7 +7,7 @@ use seedbed_checkers::history::{Function, History, Operation};
 use seedbed_checkers::measures::{Access, without_success, worst_outage};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::Span;
-use seedbed_text::words::{list, grouped, plural};
+use seedbed_text::words::{grouped, list, plural};
 use seedbed_text::{Text, text};
 
 use super::Report;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::bounds::{Amount, ProtocolMeasure};
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::history::without_padding;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::{pad, shorten, width};
+use seedbed_text::words::{grouped, plural};
 use seedbed_text::wrap::{fill, words};
 use seedbed_text::{Part, Text, text};
 
@@ -159,7 +159,7 @@ fn operations(out: &mut Page, report: &Report) {
 
 fn field(out: &mut Page, name: &str, value: &str) {
     if !value.is_empty() {
-        out.paragraph(&label(name), value);
+        out.paragraph(label(name), value);
     }
 }
 
@@ -184,7 +184,7 @@ fn nemeses(out: &mut Page, report: &Report) {
         let faults = plural(nemesis.faults as u64, "fault");
         let kinds = nemesis.kinds.join(", ");
         let text = format!("{faults}, about {} per minute: {kinds}", nemesis.per_minute);
-        out.paragraph(&format!("{name}  "), &text);
+        out.paragraph(format!("{name}  "), &text);
     }
 }
 
@@ -208,8 +208,8 @@ fn verdicts(out: &mut Page, report: &Report) {
     let column = labels.iter().map(|label| width(label)).max().unwrap_or(0);
     for (label, verdict) in labels.iter().zip(&report.verdicts) {
         out.paragraph(
-            &format!("{}  ", pad(label, column)),
-            &judgement(report, verdict),
+            format!("{}  ", pad(label, column)),
+            judgement(report, verdict),
         );
     }
 }
@@ -263,7 +263,7 @@ fn measures(out: &mut Page, report: &Report) {
     out.section("Measures");
     for (name, amount) in shown {
         let label = format!("{}  ", pad(name, names));
-        out.paragraph(&label, &with_unit(name, *amount));
+        out.paragraph(&label, with_unit(name, *amount));
     }
 }
 
@@ -364,7 +364,7 @@ fn divergence(out: &mut Page, report: &Report) {
     let nodes = divergence.first.iter().flat_map(|it| &it.held);
     let column = nodes.map(|it| width(&it.node).min(24)).max().unwrap_or(0);
     for differing in &divergence.first {
-        out.paragraph("", &shorten(&differing.key, COLUMNS));
+        out.paragraph("", shorten(&differing.key, COLUMNS));
         let values: BTreeSet<&str> = differing
             .held
             .iter()

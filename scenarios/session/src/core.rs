@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use seedbed_base::inspect::{Inspect, Rest};
 use seedbed_checkers::bounds::Samples;
-use seedbed_checkers::checkers::{CheckId, FinalState, News, Verdict, Witness, Support};
+use seedbed_checkers::checkers::{CheckId, FinalState, News, Support, Verdict, Witness};
 use seedbed_checkers::history::OperationId;
 use seedbed_checkers::measures::{Divergence, Loss, StaleReads, Typing};
 use seedbed_model::cluster::{Cluster, ClusterSpec, Details, NoteMark, RepairNote, StepLog};

@@ -1,8 +1,8 @@
 //! The names and the values of measures, as a reader sees them.
 
-use seedbed_text::words::grouped;
 use seedbed_checkers::bounds::{Bound, Direction, MeasureEntry, Subject, Unit, decimal};
 use seedbed_sim::Span;
+use seedbed_text::words::grouped;
 use seedbed_view::view::{bytes, ticks};
 
 /// Returns the limit of a bound that a value is on the worse side of, if there is one. A bound can

@@ -12,7 +12,6 @@ mod growth;
 mod outages;
 mod steady;
 
-use seedbed_text::words::plural;
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::{
     self, Judgement, Question, Terms, Verdict, Witness, object_sessions,
@@ -23,6 +22,7 @@ use seedbed_model::file::intended::Harm;
 use seedbed_model::file::model::{Scenario, Step};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Fault, Instant, Syncs};
+use seedbed_text::words::plural;
 use seedbed_text::{Text, text};
 
 pub(super) use self::growth::lagging_followers;

@@ -93,7 +93,7 @@ impl Collector<'_> {
         if let (IncidentKind::StaleRead, Some(read)) = (moment.kind, moment.operation) {
             self.add_split_brain(read);
         }
-        let incident = self.add(moment, &summary(self.run, &finding, moment));
+        let incident = self.add(moment, summary(self.run, &finding, moment));
         if !incident.guarantees.contains(&finding.guarantee) {
             incident.guarantees.push(finding.guarantee);
         }
@@ -114,7 +114,7 @@ impl Collector<'_> {
         };
         self.add(
             moment,
-            &text!(
+            text!(
                 "{} took over, but {} kept serving clients",
                 new.leader,
                 label_when_deposed(&old.leader)
@@ -160,7 +160,7 @@ impl Collector<'_> {
                 {
                     let incident = self.add(
                         moment,
-                        &text!(
+                        text!(
                             "no {}{selection} was served for {}",
                             selection.noun(),
                             outage.length()

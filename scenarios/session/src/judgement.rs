@@ -6,7 +6,10 @@ use std::sync::Arc;
 
 use seedbed_checkers::bounds::{self, Bound, Direction, RunSeen, Samples};
 use seedbed_checkers::checkers::interim::Losses;
-use seedbed_checkers::checkers::{self, CheckId, Coverage, Disturbance, Expectation, ExpectedVerdict, FinalState, Judgement, Level, Model, NullRead, Question, Setting, Terms, Verdict, judge_final, Support};
+use seedbed_checkers::checkers::{
+    self, CheckId, Coverage, Disturbance, Expectation, ExpectedVerdict, FinalState, Judgement,
+    Level, Model, NullRead, Question, Setting, Support, Terms, Verdict, judge_final,
+};
 use seedbed_checkers::history::{History, OperationId};
 use seedbed_checkers::measures::{self, Divergence, Loss, Typing};
 use seedbed_model::families::checks::{FinishedRun, Judged};

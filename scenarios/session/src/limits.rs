@@ -1,13 +1,13 @@
 //! Stops a run that exceeds its scenario's [limits](seedbed_model::file::model::Limits), and finds
 //! what floods it. The limits count events, so a run stops at the same step on every machine.
 
-use seedbed_text::words::grouped;
 use seedbed_checkers::checkers::Judgement;
 use seedbed_model::cluster::{Cluster, StepLog};
 use seedbed_model::families::timers::setting_of_timer;
 use seedbed_ordered::SortedMap;
 use seedbed_report::BoundFinding;
 use seedbed_sim::{Instant, Span, TraceLevel};
+use seedbed_text::words::grouped;
 
 use super::core::Core;
 use super::judgement::verdicts;

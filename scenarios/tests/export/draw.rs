@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use roxmltree::{Document, Node};
-use seedbed_view::draw::Theme;
 use seedbed_session::Session;
 use seedbed_sim::Instant;
 use seedbed_test_size::{chosen, size};
 use seedbed_tools::draw::{Around, DrawError, Frame, choose, svg, timeline};
+use seedbed_view::draw::Theme;
 
 use super::{finished, finished_file};
 

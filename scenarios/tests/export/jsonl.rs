@@ -169,9 +169,7 @@ fn the_reader_reports_each_mistake_with_its_position() {
         (r#"se":1"#, r#"se":2"#, "f:3:22: expected a cause before"),
         (r#"er":"a""#, r#"er":"b""#, "f:3:69: expected a node"),
     ] {
-        let error = RecordedRun::read("f", &text.replacen(from, to, 1))
-            .err()
-            .expect(expected);
+        let error = RecordedRun::read("f", &text.replacen(from, to, 1)).expect_err(expected);
         assert!(error.to_string().starts_with(expected), "{error}");
     }
 }

@@ -1,7 +1,7 @@
 //! Tests the human-readable and machine-readable output.
 
-use seedbed_view::draw::Theme;
 use seedbed_sim::Seed;
+use seedbed_view::draw::Theme;
 use serde_json::Value;
 
 use super::{LNKD_DISK, LNKD_SSD, all, latencies, quorum, report};

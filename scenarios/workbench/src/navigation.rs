@@ -7,11 +7,11 @@
 //! The programs have the calls of IMS and of CODASYL in a simplified spelling. Each call reads
 //! one row of a clustered table. The real systems address records by their place on the disk.
 
-use seedbed_text::words::grouped;
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_query::{Database, Error, Layout, Options, Result, Value};
 use seedbed_sim::{Seed, Stream};
 use seedbed_text::layout::Grid;
+use seedbed_text::words::grouped;
 
 use crate::{DISK_BYTES_DEFAULT, simulated_disk};
 

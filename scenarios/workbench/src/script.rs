@@ -1,11 +1,11 @@
 //! Statements together with their source text, so that errors can quote it.
 
-use seedbed_text::words::plural as counted;
 use seedbed_query::{Database, Error, Language, Limit, Report, Sink, Statement};
 use seedbed_sim::DiskError;
 use seedbed_storage::EngineError;
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::near::{alternatives, nearest};
+use seedbed_text::words::plural as counted;
 
 use crate::load::in_sql;
 

@@ -38,7 +38,9 @@ fn expected(report: &Report) -> Vec<(String, Option<bool>)> {
     let bounds: Vec<String> = scenario.bounds.iter().map(ToString::to_string).collect();
     let expectations = report.expectations.iter();
     expectations
-        .filter(|one| !one.to_string().starts_with("liveness") && !bounds.contains(&one.to_string()))
+        .filter(|one| {
+            !one.to_string().starts_with("liveness") && !bounds.contains(&one.to_string())
+        })
         // This host does not collect the facts that these checks need.
         .filter(|one| !one.to_string().starts_with("derived-data"))
         .filter(|one| !one.to_string().starts_with("no-lost-record"))

@@ -2,9 +2,9 @@
 
 use std::any::Any;
 
-use seedbed_model::cluster::Hosted;
 use seedbed_base::inspect::Inspect;
 use seedbed_base::kv::Request;
+use seedbed_model::cluster::Hosted;
 use seedbed_model::families::Protocol;
 use seedbed_model::file::Scenario;
 use seedbed_multi_leader::{Node, Planted};

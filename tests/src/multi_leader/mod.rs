@@ -83,7 +83,7 @@ pub fn storm(policy: &Policy, seed: u64, planted: Planted) -> Result<Counts, Vio
     let (report, counts) = host::run(&scenario, Seed(seed), planted)?;
     for check in checks {
         let verdict = report.verdicts.iter().find(|it| it.check == *check);
-        if verdict.and_then(|it| it.ruling()) != Some(true) {
+        if verdict.and_then(seedbed_report::VerdictReport::ruling) != Some(true) {
             return Err(Violation {
                 promise: check,
                 details: format!("{verdict:?}"),

@@ -29,7 +29,8 @@ fn the_page_lists_the_imports_of_each_manifest() {
             };
             // Even the omitted crates must come earlier in the table.
             let mut earlier = folders[..place].iter();
-            let imported = earlier.find(|it| it.rsplit('/').next() == Some(name));
+            let imported = earlier
+                .find(|it| it.replace('/', "-").ends_with(&format!("-{name}")) || **it == name);
             let imported = imported.unwrap_or_else(|| panic!("{folder} imports {name}"));
             let siblings = format!("{}/*", top_folder(imported));
             if listed.contains(siblings.as_str()) {

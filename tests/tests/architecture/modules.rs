@@ -363,7 +363,10 @@ fn the_program_draws_views_and_computes_no_meaning() {
         "Direction",
         "InFlight",
         "LinkTarget",
+        "MessageAction",
+        "Syncs",
         "Seed",
+        "Disk",
         "FileDisk",
         "ReadOnlyDisk",
     ];

@@ -3,7 +3,7 @@
 use seedbed_explain::experiment::{Change, operation_examples};
 use seedbed_model::catalog::CATALOG;
 use seedbed_model::nemesis::all_kinds;
-use seedbed_sim::{Fault, FaultId, Instant, NodeId, Span, MessageAction};
+use seedbed_sim::{Fault, FaultId, Instant, MessageAction, NodeId, Span};
 use seedbed_test_size as size;
 
 use super::{Branch, from_now, small};

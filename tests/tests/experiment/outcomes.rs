@@ -1,12 +1,12 @@
 //! Saving, comparing and hosting branches.
 
-use seedbed_model::cluster::Hosted;
-use seedbed_session::comparison::compare;
 use seedbed_checkers::checkers::ExpectedVerdict;
 use seedbed_explain::experiment::SavedAs;
 use seedbed_explain::experiment::{Change, Variant};
 use seedbed_explain::search::shrink::{Lab, OneByOne, shrink};
 use seedbed_explain::search::why;
+use seedbed_model::cluster::Hosted;
+use seedbed_session::comparison::compare;
 use seedbed_session::host::{Host, Staged, stage};
 use seedbed_session::{self as session, Keep};
 use seedbed_sim::{Instant, Seed};

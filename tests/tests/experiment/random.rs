@@ -1,7 +1,7 @@
 //! Random sequences of the changes that the lab offers.
 
-use seedbed_session::comparison::compare;
 use seedbed_explain::experiment::SavedAs;
+use seedbed_session::comparison::compare;
 use std::ops::Range;
 
 use seedbed_explain::experiment::{Change, operation_examples};
@@ -10,7 +10,7 @@ use seedbed_model::catalog::CATALOG;
 use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_model::nemesis::all_kinds;
-use seedbed_sim::{Seed, Span, Stream, MessageAction};
+use seedbed_sim::{MessageAction, Seed, Span, Stream};
 use seedbed_test_size as size;
 
 use super::Branch;

@@ -141,7 +141,7 @@ fn examine(run: &Run) -> Result<Counts, String> {
             .iter()
             .filter(|it| it.check.plain_name().is_some_and(is_loss))
     };
-    let reports_loss = verdicts().any(|it| it.is_violated());
+    let reports_loss = verdicts().any(seedbed_report::VerdictReport::is_violated);
     let counted = report.loss.map(|it| it.lost);
     let agrees = match harm {
         // Nothing can be lost, so neither a pass nor a violation would be right.

@@ -66,12 +66,14 @@ fn postpone_abort(steps: &[Value], results: &mut [Value]) {
 /// Runs a case, and describes the run in the format of the data.
 fn replay(case: &Value, isolation: Isolation) -> Value {
     let bytes = |number: &Value| Bytes::from(number.to_string());
-    let mut settings = Settings::default();
-    settings.isolation = isolation;
-    settings.initial = list(&case["initial"])
-        .iter()
-        .map(|it| (bytes(&it[0]), bytes(&it[1])))
-        .collect();
+    let mut settings = Settings {
+        isolation,
+        initial: list(&case["initial"])
+            .iter()
+            .map(|it| (bytes(&it[0]), bytes(&it[1])))
+            .collect(),
+        ..Settings::default()
+    };
     (settings.lock_timeout, settings.client_timeout) = (Span::from_secs(9), Span::from_secs(9));
     let mut cluster = Cluster::new(settings, 3);
     let (start, steps) = (cluster.world.now(), list(&case["steps"]));

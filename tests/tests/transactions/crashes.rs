@@ -11,11 +11,13 @@ const AFTER: &str = "a=9 z=11";
 
 /// Returns the settings of two partitions and a separate coordinator.
 fn design(commit: Commit, timestamps: Timestamps) -> Settings {
-    let mut settings = Settings::default();
-    settings.replica_count = 3;
-    settings.initial = vec![("a".into(), "10".into()), ("z".into(), "10".into())];
-    settings.splits = vec!["m".into()];
-    settings.coordinator = Some(NodeId(2));
+    let mut settings = Settings {
+        replica_count: 3,
+        initial: vec![("a".into(), "10".into()), ("z".into(), "10".into())],
+        splits: vec!["m".into()],
+        coordinator: Some(NodeId(2)),
+        ..Settings::default()
+    };
     (settings.isolation, settings.commit, settings.timestamps) =
         (Isolation::Snapshot, commit, timestamps);
     settings

@@ -6,9 +6,11 @@ use seedbed_transactions::{Program, Settings};
 
 /// Runs a transaction on two partitions, and returns its result and the final contents.
 fn run(text: &str) -> String {
-    let mut settings = Settings::default();
-    settings.replica_count = 2;
-    settings.splits = vec!["k/2".into()];
+    let mut settings = Settings {
+        replica_count: 2,
+        splits: vec!["k/2".into()],
+        ..Settings::default()
+    };
     let initial = [("k/1", "10"), ("k/2", "20"), ("k0", "text")];
     settings.initial = initial
         .map(|(key, value)| (key.into(), value.into()))

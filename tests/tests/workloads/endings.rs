@@ -139,7 +139,7 @@ fn a_record_states_its_edition_and_a_replay_follows_it() {
     // Without the statement, its first step shows the third edition, which has no final requests here.
     let earlier = Record::load(&saved.replacen(&stated, "", 1)).unwrap();
     assert_eq!(earlier.edition(), 3);
-    let scenario = file::parse_among(protocols(Records::replaying(earlier)), "", &text).unwrap();
+    let scenario = file::parse_among(protocols(&Records::replaying(earlier)), "", &text).unwrap();
     let report = run(&scenario, 1);
     assert_eq!(failures(&report), [""; 0]);
     assert!(

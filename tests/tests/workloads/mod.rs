@@ -56,8 +56,8 @@ client_timeout = "300ms"
     )
 }
 
-fn protocols(records: Records) -> Protocols {
-    Protocols::BUILT_IN.with_records(&records)
+fn protocols(records: &Records) -> Protocols {
+    Protocols::BUILT_IN.with_records(records)
 }
 
 fn scenario(fake: &Fake, text: &str) -> Scenario {
@@ -65,7 +65,7 @@ fn scenario(fake: &Fake, text: &str) -> Scenario {
         counts: text.contains("-counter"),
         ..fake.clone()
     };
-    let protocols = protocols(Records::running(Arc::new(fake)));
+    let protocols = protocols(&Records::running(Arc::new(fake)));
     file::parse_among(protocols, "test.toml", text).unwrap_or_else(|errors| panic!("{errors}"))
 }
 
@@ -155,7 +155,12 @@ fn only_the_linearizable_service_makes_a_linearizable_store() {
             &scenario(&Fake::new(Design::Proxy(service)), &text("lin-kv", &more)),
             1,
         );
-        let verdicts = Vec::from_iter(report.verdicts.iter().map(|it| it.ruling()));
+        let verdicts = Vec::from_iter(
+            report
+                .verdicts
+                .iter()
+                .map(seedbed_report::VerdictReport::ruling),
+        );
         assert_eq!(verdicts[..3], [true, holds, true].map(Some), "{service}");
         assert!(report.to_json().contains(r#""msgs-per-op":2.0"#));
     }
@@ -300,7 +305,7 @@ fn recorded(text: &str) -> (String, String) {
 fn a_saved_record_repeats_its_run_and_no_other() {
     let text = text("g-set", &NEMESIS.replace("\"loss\"", "\"crash\""));
     let (saved, digest) = recorded(&text);
-    let protocols = protocols(Records::replaying(Record::load(&saved).unwrap()));
+    let protocols = protocols(&Records::replaying(Record::load(&saved).unwrap()));
     let scenario = file::parse_among(protocols, "", &text).unwrap();
     assert_eq!(run(&scenario, 1).digest, digest);
     let other = run(&scenario, 2);
@@ -315,7 +320,7 @@ fn a_saved_record_repeats_its_run_and_no_other() {
 #[test]
 fn branches_keep_the_program_and_its_processes_end_with_the_last_run() {
     let fake = Fake::new(Design::Central);
-    let protocols = protocols(Records::running(Arc::new(fake.clone())));
+    let protocols = protocols(&Records::running(Arc::new(fake.clone())));
     let variant = Variant::new(
         file::ScenarioFile::read(protocols, "test.toml", &text("lin-kv", "")).unwrap(),
     );
@@ -341,7 +346,7 @@ fn branches_keep_the_program_and_its_processes_end_with_the_last_run() {
 #[test]
 fn many_runs_of_one_seed_do_not_keep_restarting_each_others_nodes() {
     let fake = Fake::new(Design::Local);
-    let protocols = protocols(Records::running(Arc::new(fake.clone())));
+    let protocols = protocols(&Records::running(Arc::new(fake.clone())));
     let mut runs = Vec::from_iter((1..=8).map(|delay| {
         let text = text("echo", "").replace(
             "\"datagram\"",
@@ -350,7 +355,13 @@ fn many_runs_of_one_seed_do_not_keep_restarting_each_others_nodes() {
         let scenario = file::parse_among(protocols.clone(), "", &text).unwrap();
         session::open("", scenario, Seed(1), Keep::Digest)
     }));
-    while runs.iter_mut().map(|it| it.step()).filter(|it| *it).count() > 0 {}
+    while runs
+        .iter_mut()
+        .map(seedbed_session::Session::step)
+        .filter(|it| *it)
+        .count()
+        > 0
+    {}
     let started = fake.started.load(Ordering::Relaxed);
     assert!(started <= 2 * 8 * 3, "{started}");
 }

@@ -15,9 +15,9 @@ mod time;
 pub use pattern::Pattern;
 pub(crate) use seedbed_text::layout::{fit, width};
 pub(crate) use seedbed_view::view::ticks::short;
-pub use time::{millis, parse_span};
-pub(crate) use time::{HOUR_NANOS, exact_millis};
+pub(crate) use time::exact_millis;
 pub(crate) use time::{clock, moment, with_short_times};
+pub use time::{millis, parse_span};
 
 /// Returns the line with its control characters escaped.
 pub(crate) fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {

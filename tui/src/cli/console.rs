@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 
 use indicatif::ProgressBar;
 use seedbed_text::visible;
-use seedbed_workbench::render;
 
 use super::output::{self, DataOutput, OutputFile};
 use super::progress;

@@ -2,10 +2,10 @@
 
 use anyhow::{anyhow, ensure};
 use clap::{Args, ValueEnum};
-use seedbed_text::wrap::wrap;
+use seedbed_sim::Seed;
 use seedbed_text::words::grouped;
 use seedbed_text::words::plural as counted;
-use seedbed_sim::Seed;
+use seedbed_text::wrap::wrap;
 use seedbed_tools::disks::{Fleet, Placement, Simulation};
 use serde_json::json;
 

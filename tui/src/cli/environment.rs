@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::OnceLock;
 
-use seedbed_model::file::{self, Protocols, ScenarioFile, edit};
+use seedbed_model::file::{Protocols, ScenarioFile, edit};
 use seedbed_programs::Records;
 use seedbed_report::shell_word;
 

@@ -49,10 +49,10 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::ensure;
-use seedbed_text::diagnostic::Diagnostic;
 use seedbed_model::families::ExternalProtocol;
 use seedbed_model::file::{self, Protocols, ScenarioErrors};
 use seedbed_report::PROGRAM;
+use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::visible;
 
 use crate::crash;

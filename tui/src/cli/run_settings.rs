@@ -69,7 +69,10 @@ impl Configured {
             program::check_repetition(&mut report, &records.for_seed(seed));
         }
         let lab = explore_command_for(&report.program, &self.file.name, &self.settings, seed, None);
-        let has_violation = report.verdicts.iter().any(|it| it.is_violated());
+        let has_violation = report
+            .verdicts
+            .iter()
+            .any(seedbed_report::VerdictReport::is_violated);
         if has_violation && finding::is_irregular(&self.file.scenario, seed) {
             report.cause = vec![finding::UNEXPLAINED.into()];
         } else {

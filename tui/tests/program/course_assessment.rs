@@ -309,7 +309,12 @@ fn a_wrong_diagnosis_is_not_told_which_part_is_wrong() {
             .replace("[second]", "[first]")
             .replace("[x]", "[second]"),
     ];
-    let grades = wrong.map(|it| exercise.grade(answer(&it)));
+    // Only the teacher sees a score.
+    let grades = wrong.map(|it| {
+        let mut grade = exercise.grade(answer(&it));
+        grade.score = 0;
+        grade
+    });
     assert!(
         grades
             .iter()

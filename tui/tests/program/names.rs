@@ -110,7 +110,10 @@ fn output(scenario: &str, names: [&str; 7], command: &str) -> (Option<i32>, Stri
     }
     // A digest depends on the keys, and a line may break elsewhere.
     let words = shown.split(|letter: char| letter.is_whitespace() || letter == '"');
-    let is_digest = |word: &str| word.len() == 16 && u64::from_str_radix(word, 16).is_ok();
+    let is_digest = |word: &str| {
+        let word = word.trim_end_matches('.');
+        word.len() == 16 && u64::from_str_radix(word, 16).is_ok()
+    };
     let words = words.filter(|word| !word.is_empty() && !is_digest(word));
     (output.status.code(), Vec::from_iter(words).join(" "))
 }

@@ -72,11 +72,6 @@ impl<V: Clone + Ord> VectorVersions<V> {
         self.versions.iter().map(|(_, value)| value).collect()
     }
 
-    /// Returns the number of values. More than one indicates a conflict.
-    pub(crate) fn sibling_count(&self) -> usize {
-        self.versions.len()
-    }
-
     /// Returns whether there are no values.
     pub fn is_empty(&self) -> bool {
         self.versions.is_empty()

@@ -32,7 +32,6 @@ pub(crate) mod resolution;
 pub use canonical::{canonical_form, fingerprint};
 pub(crate) use container::write_container_with;
 pub use container::{Compression, Container, Records, write_container};
-pub(crate) use container::BLOCK_BYTES_MAX;
 pub(crate) use decode::decode;
 pub(crate) use encode::encode;
 pub use header::Header;

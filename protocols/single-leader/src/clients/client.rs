@@ -79,7 +79,7 @@ impl NodeRole<Node> for Client {
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
         match message {
             Message::WriteOk { call, index } => {
-                self.on_answer(from, call, answered(from, None, index), cx)
+                self.on_answer(from, call, answered(from, None, index), cx);
             }
             Message::ReadOk {
                 call,
@@ -87,10 +87,10 @@ impl NodeRole<Node> for Client {
                 applied,
             } => self.on_answer(from, call, answered(from, value, applied), cx),
             Message::Refused { call, reason } => {
-                self.on_answer(from, call, Outcome::Fail(reason), cx)
+                self.on_answer(from, call, Outcome::Fail(reason), cx);
             }
             Message::Redirect { call, .. } if self.config.single_attempt => {
-                self.on_rejected(from, call, Reason::WrongNode, cx)
+                self.on_rejected(from, call, Reason::WrongNode, cx);
             }
             Message::Redirect { call, leader } => self.on_redirect(call, (from, leader), cx),
             Message::Behind { call, .. } => self.on_behind(call, from, cx),

@@ -128,7 +128,6 @@ use super::{
     check_batch,
 };
 
-pub(crate) use self::header::TREE_KIND;
 pub(crate) use self::salvage::salvage;
 pub use self::segments::LOG_KIND;
 
@@ -176,7 +175,7 @@ struct SnapshotState {
 
 /// The page B-tree engine. See the [module](self) documentation.
 #[derive(Clone, Debug)]
-pub(crate) struct BTreeEngine {
+pub struct BTreeEngine {
     store: Store,
     checkpoints: Checkpoints,
     snapshots: Snapshots<SnapshotState>,
@@ -209,7 +208,7 @@ impl BTreeEngine {
     /// # Errors
     /// Returns [`EngineError::BulkLoad`] and leaves the engine unchanged if the engine is not empty
     /// or the keys are not ascending.
-    pub(crate) fn bulk_load(
+    pub fn bulk_load(
         &mut self,
         disk: &mut dyn Disk,
         rows: &mut dyn Iterator<Item = Row>,

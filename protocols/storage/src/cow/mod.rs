@@ -100,7 +100,6 @@ use super::{
     Milestones, Progress, Recovery, Row, ScanDirection, SnapshotId, bytes_of, check_batch,
 };
 
-pub(crate) use self::meta::COW_KIND;
 pub(crate) use self::salvage::salvage;
 
 /// The tuning options of a copy-on-write B-tree.
@@ -131,7 +130,7 @@ struct SnapshotState {
 
 /// The copy-on-write B-tree engine. See the [module](self) documentation.
 #[derive(Clone, Debug)]
-pub(crate) struct CowEngine {
+pub struct CowEngine {
     store: Store,
     snapshots: Snapshots<SnapshotState>,
     user_bytes: u64,
@@ -161,7 +160,7 @@ impl CowEngine {
     /// # Errors
     /// Returns [`EngineError::BulkLoad`] and leaves the engine unchanged if the engine is not empty
     /// or the keys are not ascending.
-    pub(crate) fn bulk_load(
+    pub fn bulk_load(
         &mut self,
         disk: &mut dyn Disk,
         rows: &mut dyn Iterator<Item = Row>,

@@ -118,10 +118,8 @@ use seedbed_codec::varint;
 use seedbed_sim::{Disk, SyncTicket};
 
 pub use describe::{LsmLevel, LsmMemtable, LsmShape, LsmTable};
-pub(crate) use manifest::MANIFEST_KIND;
 pub use options::{Compression, LsmOptions};
 pub(crate) use salvage::salvage;
-pub(crate) use table::TABLE_KIND;
 pub use wal::LOG_KIND;
 
 use super::frame::FrameOptions;

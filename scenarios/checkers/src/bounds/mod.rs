@@ -39,8 +39,8 @@ mod tests;
 
 use std::fmt;
 
-use seedbed_text::words::grouped;
 use seedbed_sim::Span;
+use seedbed_text::words::grouped;
 
 use crate::measures::{Access, Selection};
 

@@ -12,7 +12,7 @@
 //!   applies to the whole history.
 //!
 //! Successful reads do not compensate for failed writes, or vice versa, so `outage` covers
-//! [both](crate::measures::all_outages). The check can also be [restricted](CatalogEntry::restricted_to) to reads or
+//! [both](crate::measures::outages_by_group). The check can also be [restricted](CatalogEntry::restricted_to) to reads or
 //! to writes, in which case it ignores all other operations.
 //!
 //! The check uses the history and the [times of faults](super::Disturbance). Like the operations

@@ -181,7 +181,10 @@ impl FinalState {
     }
 
     /// Returns the replicas that are responsible for `key`.
-    pub(crate) fn replicas_of<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a ReplicaContents> {
+    pub(crate) fn replicas_of<'a>(
+        &'a self,
+        key: &'a str,
+    ) -> impl Iterator<Item = &'a ReplicaContents> {
         let replicas = self.replicas.iter();
         replicas.filter(move |replica| replica.is_there_for(key))
     }

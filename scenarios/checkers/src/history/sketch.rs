@@ -134,7 +134,12 @@ impl Sketch {
     }
 
     /// Completes an operation with a response from the given replica.
-    pub(crate) fn complete_at(&mut self, replica: Option<&str>, id: OperationId, completion: Completion) {
+    pub(crate) fn complete_at(
+        &mut self,
+        replica: Option<&str>,
+        id: OperationId,
+        completion: Completion,
+    ) {
         let completed = Completed {
             at: self.now(),
             by: self.event(),

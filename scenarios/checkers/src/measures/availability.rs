@@ -41,7 +41,7 @@
 //!
 //! Successful reads can hide a write outage, and successful writes can hide a read outage. Each
 //! [`Access`] can therefore also be measured separately, as if the history contained no other
-//! operations. [`all_outages`] includes the outages that would otherwise be hidden. In the same
+//! operations. [`selected_outages`] includes the outages that would otherwise be hidden. In the same
 //! way, one group of clients can hide the outage of another, so each load and site is also measured
 //! alone ([`outages_by_group`]).
 //!
@@ -151,18 +151,7 @@ pub(crate) fn outages_of(history: &History, access: Access) -> Vec<Outage> {
     outages_among(history, Selection::default().with(Some(access)))
 }
 
-/// Returns the [`outages`] together with any hidden outages that affect only reads or only writes,
-/// in chronological order. Takes O(n log n) time.
-///
-/// An outage of one [`Access`] is *hidden* if an operation fails or times out during it, and it is
-/// at least 100 ms longer than every complete outage that it contains. The hidden outage replaces
-/// those complete outages in the result. Writes that are merely late while reads continue do not
-/// count as a hidden outage.
-pub(crate) fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
-    selected_outages(history, Selection::default())
-}
-
-/// Returns [all outages](all_outages) of all clients, followed by those of each load and site that
+/// Returns [all outages](selected_outages) of all clients, followed by those of each load and site that
 /// is out for longer than `limit` while the groups before it are not. With an `access`, considers
 /// only reads or only writes.
 pub fn outages_by_group(
@@ -228,7 +217,15 @@ pub fn widest_affected<'a>(
     wider.into_iter().find(was_out).unwrap_or(selection)
 }
 
-/// Like [`all_outages`], but as if the history had only the selected operations.
+/// Returns the [`outages`] together with any hidden outages that affect only reads or only writes,
+/// in chronological order. Takes O(n log n) time.
+///
+/// An outage of one [`Access`] is *hidden* if an operation fails or times out during it, and it is
+/// at least 100 ms longer than every complete outage that it contains. The hidden outage replaces
+/// those complete outages in the result. Writes that are merely late while reads continue do not
+/// count as a hidden outage.
+///
+/// Only the selected operations count.
 pub(crate) fn selected_outages(
     history: &History,
     selection: Selection<'_>,

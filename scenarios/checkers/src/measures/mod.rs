@@ -33,12 +33,13 @@ mod typing;
 pub(crate) use crate::checkers::dataflow;
 pub(crate) use crate::checkers::workloads::stable_latencies;
 pub(crate) use availability::selected_outages;
-pub use availability::{Access, Availability, Outage, availability, availability_of, is_answered, outages, outages_by_group, widest_affected, without_success, worst_outage};
-pub(crate) use availability::{all_outages, outages_of};
+pub use availability::{
+    Access, Availability, Outage, availability, availability_of, is_answered, outages,
+    outages_by_group, widest_affected, without_success, worst_outage,
+};
 pub use divergence::{Divergence, divergence};
 pub(crate) use loss::written;
 pub use loss::{Loss, loss, lost_updates};
-pub(crate) use loss::loss_with;
 pub use percentiles::Percentiles;
 pub use searches::{WrongQuery, wrong_queries};
 pub use selection::Selection;

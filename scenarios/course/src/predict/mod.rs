@@ -9,12 +9,12 @@ mod question;
 
 use std::fmt;
 
-use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_checkers::bounds::{Amount, Unit};
 use seedbed_checkers::history::Completion;
 use seedbed_model::file::Protocols;
 use seedbed_model::file::{self, TEXT_BYTES_MAX, duration, edit, reader::Value};
 use seedbed_report::text::paragraph;
+use seedbed_text::diagnostic::{Origin, Problem};
 
 pub(super) use self::question::validate;
 use self::question::{FIELDS, Measurement, Question, Target, questions};

@@ -1,6 +1,5 @@
 //! What a change gained and what it cost, in two runs at one seed.
 
-use seedbed_text::words::grouped;
 use seedbed_checkers::bounds::{Direction, Subject, Unit};
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::dataflow::{RECOVERY, STUCK_CONSUMER};
@@ -8,6 +7,7 @@ use seedbed_ordered::SortedMap;
 use seedbed_report::ChangedRun;
 use seedbed_session::NO_SELF_STOP;
 use seedbed_sim::{Instant, Span};
+use seedbed_text::words::grouped;
 use seedbed_view::view::{PairView, Trend, ticks};
 
 use super::figures::{Figures, Measure, plain_name};

@@ -61,6 +61,7 @@ impl Topic {
         Self::with_lesson(&file.scenario, file.presentation())
     }
 
+    /// Returns the topic of a scenario that has this lesson.
     pub fn with_lesson(scenario: &Scenario, lesson: Presentation) -> Self {
         let question = lesson.question.clone();
         let (usual, descriptor) = (scenario.main_picture(), scenario.descriptor());

@@ -1,10 +1,10 @@
 //! The members that a [hunt](crate::search::hunt) adds to a sweep's file, and the summary of a hunt.
 
-use seedbed_text::words::{grouped, plural};
 use seedbed_report::shell_word;
 use seedbed_report::text::paragraph;
 use seedbed_search::Hazard;
 use seedbed_search::strategy::Version;
+use seedbed_text::words::{grouped, plural};
 use serde::{Deserialize, Serialize};
 
 use super::expected::Expected;

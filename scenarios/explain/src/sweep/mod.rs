@@ -62,7 +62,6 @@ mod text;
 pub use counts::{Counter, Counts};
 pub use effects::EffectTally;
 pub use header::Header;
-pub(crate) use header::SCHEMA;
 pub(crate) use hunt::INCOMPLETE;
 pub use hunt::option_name;
 pub use hunt::{HuntCoverage, HuntScope};

@@ -6,7 +6,7 @@ use seedbed_model::families::checks::LOSS_CHECKS;
 use seedbed_report::status::{allowed_staleness, is_about_staleness};
 use seedbed_report::text::{line, paragraph, short_label as label};
 use seedbed_report::{Conclusion, Status, run_command, with_settings};
-use seedbed_text::words::{list, grouped, plural};
+use seedbed_text::words::{grouped, list, plural};
 
 use super::expected::Expected;
 use super::tally::Remarks;

@@ -434,11 +434,6 @@ impl Tally {
         self.spreads.values()
     }
 
-    /// Returns whether any seed failed.
-    pub(crate) fn has_failed(&self) -> bool {
-        self.failing > 0
-    }
-
     /// Returns the total number of lines and the number of failing lines.
     pub fn counts(&self) -> (u64, u64) {
         (self.runs, self.failing)

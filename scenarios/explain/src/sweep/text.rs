@@ -1,12 +1,14 @@
 //! Renders a sweep's summary as human-readable text.
 
-use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::checkers::{dataflow, workloads};
 use seedbed_ordered::SortedMap;
-use seedbed_report::text::{CLIENT_OUTAGES, FAILOVER_OUTAGES, line, measure_title, paragraph, section};
+use seedbed_report::text::{
+    CLIENT_OUTAGES, FAILOVER_OUTAGES, line, measure_title, paragraph, section,
+};
 use seedbed_report::{run_command, with_settings};
 use seedbed_sim::Span;
 use seedbed_text::layout::{pad, width};
+use seedbed_text::words::{grouped, plural};
 
 use super::expected::Expected;
 use super::tally::{READ_OUTAGE, Remarks, WRITE_OUTAGE};

@@ -14,6 +14,7 @@ pub struct Clock {
 }
 
 impl Clock {
+    /// Returns the clock of a scenario with this duration.
     pub fn new(duration: Span) -> Self {
         let interval = ticks::step(duration.as_nanos().div_ceil(INTERVALS_MAX));
         Self {

@@ -2,7 +2,6 @@
 //! others (DDIA, figure 5-14).
 
 use bytes::Bytes;
-use seedbed_text::words::plural;
 use seedbed_base::inspect::StoredValue;
 use seedbed_base::kv::Content;
 use seedbed_checkers::history::History;
@@ -10,6 +9,7 @@ use seedbed_model::cluster::recorder::RunState;
 use seedbed_model::families::words;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{NodeId, Process};
+use seedbed_text::words::plural;
 use seedbed_view::view::drawings::Drawing;
 use seedbed_view::view::drawings::versions::{Version, VersionsDrawing};
 use seedbed_view::view::marks::Sign;

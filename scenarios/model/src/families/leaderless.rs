@@ -6,7 +6,7 @@ mod unused;
 use bytes::Bytes;
 use seedbed_base::inspect::{Role, StoredValue};
 use seedbed_base::kv::Level;
-use seedbed_checkers::checkers::{self, Question, Setting, Terms, Support};
+use seedbed_checkers::checkers::{self, Question, Setting, Support, Terms};
 use seedbed_checkers::history::{History, SetMerge};
 use seedbed_leaderless::{
     Config, Conflicts, Coordination, Hints, Message, Note, Planted, ReadRepair, SETTINGS,

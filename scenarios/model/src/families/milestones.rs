@@ -6,13 +6,13 @@
 //! routine note.
 
 use bytes::Bytes;
-use seedbed_text::words::plural;
 use seedbed_chain as chain;
 use seedbed_leaderless as leaderless;
 use seedbed_multi_leader as multi_leader;
 use seedbed_sim::NodeId;
 use seedbed_single_leader as single_leader;
 use seedbed_tables as tables;
+use seedbed_text::words::plural;
 
 type Name<'a> = &'a dyn Fn(NodeId) -> String;
 

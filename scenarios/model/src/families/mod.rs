@@ -59,11 +59,11 @@ pub mod words;
 mod logged;
 pub use logged::logged_writes;
 
-use seedbed_text::diagnostic::Problem;
 use seedbed_checkers::checkers::Support;
 use seedbed_checkers::history::History;
 use seedbed_search::Hazard;
 use seedbed_sim::{NodeId, Seed, Span};
+use seedbed_text::diagnostic::Problem;
 use seedbed_view::view::{MainPicture, NodeRole};
 
 use self::checks::{Checks, Promise};
@@ -112,6 +112,7 @@ macro_rules! families {
 
         /// A replication protocol and its settings.
         #[derive(Clone, Debug, PartialEq)]
+        #[allow(clippy::large_enum_variant, reason = "a scenario has one value")]
         pub enum Protocol {
             $($(#[doc = $about])* $(#[cfg($cfg)])? $variant($module::Settings),)+
             /// A protocol defined in another crate.

@@ -18,11 +18,11 @@
 //! `{value}` by a string that is unique to the operation.
 
 use seedbed_checkers::checkers::Support;
-use seedbed_text::words::plural;
 use seedbed_checkers::history::{History, Operation};
 use seedbed_sim::{NodeId, stable_hash};
 use seedbed_tables::statement::{Statement, parse};
 use seedbed_tables::{Config, LogKind, Message, Note, Planted, Routing, SETTINGS};
+use seedbed_text::words::plural;
 
 use super::mechanisms::{self, Circumstances, Sentences};
 use super::{Ability, Descriptor, Family, Protocol, declared};

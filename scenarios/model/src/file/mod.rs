@@ -112,7 +112,6 @@ mod tests;
 pub use crate::families::starters::{server_starter_names, starter, starter_names};
 pub use claims::{Choice, Claim, Limit, Test};
 pub use diagnostic::ScenarioErrors;
-pub(crate) use diagnostic::DIAGNOSTICS_MAX;
 pub(crate) use distribution::distribution;
 pub use distribution::distribution_of;
 pub use model::Scenario;
@@ -130,9 +129,9 @@ pub(crate) use seedbed_text::near;
 pub use synonyms::meant;
 pub use write::{Comments, Part, write, write_run, write_without};
 
-use seedbed_text::diagnostic::Problem;
 use seedbed_checkers::checkers::{CatalogEntry, Terms};
 use seedbed_sim::Span;
+use seedbed_text::diagnostic::Problem;
 use seedbed_text::synonyms;
 use toml::de::DeTable;
 

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
-use seedbed_text::diagnostic::Diagnostic;
 use seedbed_profiles::Config;
 use seedbed_programs::Records;
 use seedbed_services::Codecs;
+use seedbed_text::diagnostic::Diagnostic;
 
 use super::Scenario;
 use crate::families::{CATALOG, External, ExternalProtocol, Protocol};

@@ -7,8 +7,8 @@
 use std::cell::{Cell, RefCell};
 use std::ops::{Range, RangeInclusive};
 
-use seedbed_text::diagnostic::Problem;
 use seedbed_sim::Span;
+use seedbed_text::diagnostic::Problem;
 use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
 

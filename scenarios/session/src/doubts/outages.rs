@@ -1,12 +1,12 @@
 //! Doubts the requests that keep failing although no fault accounts for it.
 
-use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::bounds::Bound;
 use seedbed_checkers::checkers::{self, CatalogEntry, Expectation};
 use seedbed_checkers::history::Operation;
 use seedbed_checkers::measures::{Access, Selection, is_answered};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Instant, Span};
+use seedbed_text::words::{grouped, plural};
 use seedbed_text::{Text, text};
 use seedbed_view::view::ticks;
 

@@ -19,7 +19,7 @@ use seedbed_programs::Tier;
 use seedbed_report::text::{nanos, shown_time};
 use seedbed_report::{Execution, FailoverReport, GeneratedValues, Report, StoryLine};
 use seedbed_sim::{EventId, Instant, Kind, Span};
-use seedbed_text::words::{list, grouped};
+use seedbed_text::words::{grouped, list};
 use seedbed_text::{Text, text};
 use seedbed_view::view::StopView;
 

@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::isolation::describe_transaction;
 use seedbed_checkers::checkers::{FinalState, Setting};
 use seedbed_checkers::history::{Completion, Function, History, Operation, OperationId, Value};
@@ -16,6 +15,7 @@ use seedbed_report::{Report, StoryLine};
 use seedbed_sim::{Instant, Span};
 use seedbed_text::layout::shorten;
 use seedbed_text::visible;
+use seedbed_text::words::plural;
 use seedbed_text::{Text, text};
 
 use super::{is_generated, user_name};

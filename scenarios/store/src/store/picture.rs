@@ -1,8 +1,8 @@
 //! A picture of a store's structure, with one row per memtable, run, segment or level of pages, and
 //! boxes drawn to scale.
 
+use seedbed_view::draw::Picture;
 use seedbed_view::draw::boxes::{Boxes, Kind, Part, Row};
-use seedbed_view::draw::{Picture, Theme};
 use seedbed_view::view::{
     BarsView, PageView, PartKind, PartView, RowView, ShapeView, TreeLevelView, TreeView, bytes,
 };
@@ -11,11 +11,6 @@ use super::Store;
 use super::view::{inside, plain_key};
 
 impl Store<'_> {
-    /// Renders the store's internal structure as an SVG document.
-    pub(crate) fn inspection_svg(&self, theme: Theme) -> String {
-        self.inspection_picture().svg(theme)
-    }
-
     /// Draws the store's internal structure as a [`Picture`].
     pub fn inspection_picture(&self) -> Picture {
         let inspection = self.engine.inspect();

@@ -12,7 +12,7 @@
 //! - [`Chooser`] selects the key for each operation: uniformly, by Zipf's law, favouring the latest
 //!   keys, or sequentially.
 //!
-//! Keys are [`KEY_BYTES`] bytes long. As in `db_bench`, values compress to half their size, because
+//! Keys are [`KEY_BYTES`](generator::KEY_BYTES) bytes long. As in `db_bench`, values compress to half their size, because
 //! each run of fifty random bytes appears twice. The same workload, sizes and seed produce the same
 //! operations on every platform. A generator tracks which keys exist, so a benchmark can verify its
 //! results and detect an engine that is fast but wrong.
@@ -30,4 +30,3 @@ mod tests;
 pub use catalog::{Begins, CATALOG, Kind, Names, Workload, find};
 pub use choose::{Chooser, Popularity};
 pub use generator::{Generator, MISSING, Operation, Sizes};
-pub(crate) use generator::KEY_BYTES;

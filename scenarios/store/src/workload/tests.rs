@@ -3,7 +3,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use seedbed_sim::{Seed, Stream};
 
-use super::{Begins, CATALOG, Chooser, Generator, KEY_BYTES, Operation, Popularity, Sizes, find};
+use super::generator::KEY_BYTES;
+use super::{Begins, CATALOG, Chooser, Generator, Operation, Popularity, Sizes, find};
 
 const SIZES: Sizes = Sizes {
     keys: 1000,

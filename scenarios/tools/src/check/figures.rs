@@ -1,13 +1,13 @@
 //! The figures that a run's report gives, for a history from any system: stale reads, outages,
 //! lost updates and latencies.
 
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::{NullRead, Order};
 use seedbed_checkers::measures::{self, Access, Availability, Loss, Staleness};
 use seedbed_report::clients::{client_outages, share};
 use seedbed_report::text::micros_in_millis;
 use seedbed_report::{Latency, latency};
 use seedbed_sim::Span;
+use seedbed_text::words::plural;
 use serde::Serialize;
 
 use super::Case;

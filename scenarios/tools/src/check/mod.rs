@@ -24,7 +24,6 @@ mod text;
 mod timeless;
 mod transactions;
 
-use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_checkers::checkers::{
     Clock, FinalState, Model, Order, Question, Setting, Unsupported, models,
 };
@@ -32,6 +31,7 @@ use seedbed_checkers::history::{History, HistoryEvent, Place};
 use seedbed_import::Imported;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::Instant;
+use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 
 pub use answer::{Answer, Rung, Verdict};
 pub use faults::history_lines;

@@ -1,9 +1,7 @@
 //! Draws a checked history as a picture.
 
-use seedbed_view::draw::{Picture, Theme};
 use seedbed_view::draw::timeline::{FaultMark, Moment, Timeline};
-
-use crate::draw::timeline;
+use seedbed_view::draw::{Picture, Theme};
 
 use super::{Answer, Case, Verdict};
 

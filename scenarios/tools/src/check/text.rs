@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
-use seedbed_text::words::counted;
 use seedbed_checkers::checkers::Order;
 use seedbed_report::Conclusion;
 use seedbed_report::text::{paragraph, short_label};
+use seedbed_text::words::counted;
 
 use super::coverage::Support;
 use super::judges::implications;

@@ -5,8 +5,6 @@
 
 use std::fmt::Write as _;
 
-use seedbed_view::draw::{Picture, Theme};
-use seedbed_text::words::counted;
 use seedbed_checkers::checkers::isolation::{
     AnomalyKind, IsolationAnomaly, IsolationLevel, IsolationReport, LevelVerdict, Outcome,
 };
@@ -16,6 +14,8 @@ use seedbed_import::ImportedTransactions;
 use seedbed_ordered::SortSlice;
 use seedbed_report::Conclusion;
 use seedbed_text::Text;
+use seedbed_text::words::counted;
+use seedbed_view::draw::{Picture, Theme};
 use serde::Serialize;
 
 use crate::draw::cycle::{self, CycleNode};

@@ -51,10 +51,9 @@ pub(crate) mod words;
 
 pub use caveats::Caveat;
 pub use design::{Chosen, Design, DesignError, Setting, changed, designs, letter};
-pub(crate) use design::DESIGNS_MAX;
 pub use measured::{Better, Ran, run};
-pub use result::{Comparison, DesignReport, Difference, Finding, Measure, MeasureReport, Of};
 pub(crate) use result::DIFFERING_MIN;
+pub use result::{Comparison, DesignReport, Difference, Finding, Measure, MeasureReport, Of};
 
 /// The maximum number of seeds. An interval narrows only with the square root of the number of
 /// seeds. If an effect needs more seeds than this, it is so rare that a [sweep](seedbed_explain::sweep) of

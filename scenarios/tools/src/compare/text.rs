@@ -7,11 +7,11 @@
 //!                                           +2.1 to +2.3 ms    +3.8 to +4.0 ms
 //! ```
 
-use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::bounds::ProtocolMeasure;
 use seedbed_ordered::SortSlice;
 use seedbed_report::text::{line, measure_title, paragraph_within, section};
 use seedbed_text::layout::{shorten, width};
+use seedbed_text::words::{grouped, plural};
 
 use super::words::{amount, design, range, with};
 use super::{Better, Comparison, DIFFERING_MIN, Finding, Measure, MeasureReport, Of, letter};

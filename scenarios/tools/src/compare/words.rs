@@ -1,7 +1,7 @@
 //! Formats numbers with three significant digits and a suitable unit.
 
-use seedbed_text::words::grouped;
 use seedbed_sim::Span;
+use seedbed_text::words::grouped;
 
 use super::{Chosen, Comparison, Difference, Finding, Measure};
 

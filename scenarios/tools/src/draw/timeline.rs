@@ -3,15 +3,15 @@
 //! [`seedbed_view::draw::timeline`] documents and draws these timelines. This module adds the
 //! timeline of a run.
 
-use seedbed_view::draw::{Picture, Theme};
 use seedbed_checkers::checkers::{Clock, Witness};
 use seedbed_session::Session;
 use seedbed_sim::Instant;
-use seedbed_view::draw::timeline::first_at;
 use seedbed_view::draw::timeline::FaultMark;
 use seedbed_view::draw::timeline::Moment;
 use seedbed_view::draw::timeline::Timeline;
+use seedbed_view::draw::timeline::first_at;
 use seedbed_view::draw::timeline::picture;
+use seedbed_view::draw::{Picture, Theme};
 use seedbed_view::view::Window;
 
 use super::DrawError;

@@ -3,10 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
-use seedbed_text::diagnostic::Diagnostic;
-use seedbed_text::words::grouped;
 use seedbed_model::file::{self, ScenarioErrors};
 use seedbed_sim::{Distribution, Shape, Span};
+use seedbed_text::diagnostic::Diagnostic;
+use seedbed_text::words::grouped;
 
 use super::LatencyFile;
 use super::cumulative::three_digits;

@@ -1,7 +1,7 @@
 //! A chart of a report, which plots the fraction of stale reads against the time since the write.
 
-use seedbed_view::draw::{Picture, Theme};
 use seedbed_sim::Span;
+use seedbed_view::draw::{Picture, Theme};
 
 use super::{Measurement, Prediction, Quorums, Report};
 use crate::draw::charts::{Charts, Panel};

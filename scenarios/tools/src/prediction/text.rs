@@ -1,9 +1,9 @@
 //! The human-readable form of a report.
 
-use seedbed_text::words::{grouped, plural};
 use seedbed_report::text::{line, paragraph};
 use seedbed_sim::Span;
 use seedbed_text::layout::width;
+use seedbed_text::words::{grouped, plural};
 
 use super::report::LATENCY_LEVELS;
 use super::{Latency, Measurement, Percentile, Prediction, Probability, Quorums, Report};

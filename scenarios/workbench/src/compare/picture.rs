@@ -1,8 +1,8 @@
 //! A comparison as bar charts.
 
-use seedbed_text::words::grouped;
 use seedbed_query::Cost;
 use seedbed_sim::Span;
+use seedbed_text::words::grouped;
 use seedbed_view::draw::Picture;
 use seedbed_view::draw::bars::{Bars, Chart};
 

@@ -1,10 +1,10 @@
 //! A comparison as text, CSV or JSON.
 
-use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
 use seedbed_query::{Cost, Value};
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
+use seedbed_text::words::grouped;
+use seedbed_text::words::plural as counted;
 use seedbed_text::wrap::wrap;
 use serde_json::json;
 

@@ -2,7 +2,6 @@
 
 use std::ops::ControlFlow;
 
-use seedbed_text::words::plural as counted;
 use seedbed_ordered::SortSlice;
 use seedbed_query::catalog::Table;
 use seedbed_query::{Cluster, Database, Language, Report, Rows, Sink, TableEngine, Value, sql};
@@ -10,6 +9,7 @@ use seedbed_sim::{Seed, stable_hash};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
+use seedbed_text::words::plural as counted;
 
 use super::{Budget, Exercise, Source, Step, WIDTH, deep};
 use crate::compare::{Digest, scalars};

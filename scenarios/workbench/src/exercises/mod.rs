@@ -25,9 +25,9 @@ mod grade;
 
 use std::fmt;
 
+use seedbed_query::{Cost, Language, Layout, Options};
 use seedbed_text::words::plural as counted;
 use seedbed_view::view::bytes;
-use seedbed_query::{Cost, Language, Layout, Options};
 
 pub use catalog::{CATALOG, MODEL_CATALOG};
 pub use grade::{Grade, Status};

@@ -29,7 +29,6 @@ mod turtle;
 
 use std::fmt;
 
-use seedbed_text::words::plural as counted;
 use seedbed_query::catalog::{Column, Table, is_same_name};
 use seedbed_query::{Database, Error, Report, Type, Value};
 use seedbed_sim::DiskError;
@@ -38,6 +37,7 @@ use seedbed_text::csv::Dialect;
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::encoding::Decoder;
 use seedbed_text::near::quoted;
+use seedbed_text::words::plural as counted;
 
 pub use date::DateOrder;
 pub use dump::Dump;

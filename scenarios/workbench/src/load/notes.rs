@@ -1,9 +1,9 @@
 //! The notes on how a file's columns are read.
 
-use seedbed_text::words::plural as counted;
 use seedbed_ordered::SortedSet;
 use seedbed_query::Type;
 use seedbed_text::near::quoted;
+use seedbed_text::words::plural as counted;
 
 use super::Decimal;
 use super::column::{Notation, is_numeric};

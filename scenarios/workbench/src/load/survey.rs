@@ -1,10 +1,10 @@
 //! The first pass over a file, which checks its rows and describes its columns.
 
-use seedbed_text::words::plural as counted;
 use seedbed_query::Type;
 use seedbed_text::csv::{Dialect, Separator};
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::quoted;
+use seedbed_text::words::plural as counted;
 
 use super::column::{Notation, Profile, is_numeric};
 use super::date::{self, DateOrder};

@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use seedbed_text::words::plural as counted;
 use seedbed_query::{Database, Error, Report};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::records::Framing;
+use seedbed_text::words::plural as counted;
 
 use super::reader::File;
 use super::{LoadError, Loaded, Source};

@@ -1,13 +1,12 @@
 //! A MapReduce job as a table and as a picture.
 
-use seedbed_text::wrap::wrap;
-use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
 use seedbed_query::{Job, Language, Task, Value};
 use seedbed_text::layout::{Grid, fit};
+use seedbed_text::words::grouped;
+use seedbed_text::words::plural as counted;
+use seedbed_text::wrap::wrap;
 use seedbed_view::draw::Picture;
 use seedbed_view::draw::flows::{self, Party};
-
 
 /// The number of lines in which the picture lists a task's keys.
 const KEYS_MAX: usize = 4;

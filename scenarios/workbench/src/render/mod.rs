@@ -12,10 +12,10 @@ mod writer;
 
 use std::ops::ControlFlow;
 
-use seedbed_text::words::plural as counted;
 use seedbed_query::{Cost, Language, Rows, Sink, Value};
 use seedbed_sim::Span;
 use seedbed_text::visible;
+use seedbed_text::words::plural as counted;
 
 pub use job::{job, job_picture};
 pub(crate) use plan::outline;

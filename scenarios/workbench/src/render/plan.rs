@@ -9,13 +9,13 @@
 //! └ Scan items                 1         1      2    8.0 KiB   162 µs
 //! ```
 
-use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
-use seedbed_view::view::bytes;
 use seedbed_query::{Cost, Region, RegionKind, Report, Step};
 use seedbed_text::layout::{GAP, Grid};
 use seedbed_text::visible;
+use seedbed_text::words::grouped;
+use seedbed_text::words::plural as counted;
 use seedbed_text::wrap::wrap;
+use seedbed_view::view::bytes;
 use unicode_width::UnicodeWidthStr;
 
 use super::{size, time};

@@ -2,10 +2,10 @@
 
 use std::ops::ControlFlow;
 
-use seedbed_text::words::plural as counted;
 use seedbed_query::{Language, Report, Sink, Value};
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
+use seedbed_text::words::plural as counted;
 
 use super::{Format, csv, json};
 

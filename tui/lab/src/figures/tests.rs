@@ -244,12 +244,12 @@ fn no_size_or_span_panics_or_draws_outside_the_area() {
     for run in &runs {
         for columns in [0, 1, 4, 7, 15, 16, 23, 41] {
             for rows in 0..12 {
-                diagram(&run, columns, rows);
-                cluster(&run, columns, rows);
+                diagram(run, columns, rows);
+                cluster(run, columns, rows);
             }
         }
         for span in [Span::ZERO, Span::from_micros(1), Span::MAX] {
-            diagram_over(&run, Some(span), 78, 9);
+            diagram_over(run, Some(span), 78, 9);
         }
     }
 }

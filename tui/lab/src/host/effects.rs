@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use seedbed_explain::experiment::SavedAs;
-use seedbed_explain::experiment::{self, Change, Variant};
+use seedbed_explain::experiment::{Change, Variant};
 use seedbed_explain::lesson::{Figures, People, Story, explain_symptom};
 use seedbed_explain::search::why;
 use seedbed_explain::sweep::{self, Header, LiveSweep, Repeat, Seeds, Until};
@@ -123,7 +123,7 @@ impl Host {
         let duration = lab.view.duration;
         let may_leap = work == Work::Command || lab.lesson.playback.is_some();
         let mut fork = match &self.finished {
-            Some(finished) if runs::is_just_ahead(&*session, &*finished, goal) => {
+            Some(finished) if runs::is_just_ahead(&*session, finished, goal) => {
                 self.answered = None;
                 return runs::jump(&mut *session, goal);
             }

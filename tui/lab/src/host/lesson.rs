@@ -4,10 +4,10 @@ use std::cell::LazyCell;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use seedbed_model::file::Presentation;
 use seedbed_explain::experiment::Variant;
 use seedbed_explain::lesson::{Figures, People, Script, Story, Topic, chronicle, explain_setting};
 use seedbed_model::catalog;
+use seedbed_model::file::Presentation;
 use seedbed_ordered::SortedMap;
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{EventId, Instant};

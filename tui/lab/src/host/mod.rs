@@ -145,7 +145,7 @@ impl Host {
     pub fn set(&mut self, settings: &[String]) -> Result<(), String> {
         if let (Some(lab), Some(session), [_, ..]) = (&self.model.lab, &self.session, settings) {
             let branching = runs::Branching::new(lab, 0, Change::Set(settings.to_vec()));
-            let message = branching.run(&self.opener, &*session, &tasks::Reporter::default())?;
+            let message = branching.run(&self.opener, session, &tasks::Reporter::default())?;
             self.take(message);
             self.model.notice = None;
             self.refresh();
@@ -392,7 +392,7 @@ impl Host {
             if self.answered.as_ref() == Some(&query) {
                 return;
             }
-            receive(&mut self.model, runs::answer(&*session, &query));
+            receive(&mut self.model, runs::answer(session, &query));
             if let Some(lab) = &mut self.model.lab {
                 let sends = lab.snapshot.diagram.messages.iter().map(|it| it.event);
                 let labels = sends.filter_map(|it| Some((it, session.message_label(it)?)));

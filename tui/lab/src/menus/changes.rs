@@ -2,7 +2,7 @@
 
 use seedbed_explain::experiment::{self, Change};
 use seedbed_model::nemesis;
-use seedbed_sim::{Direction, Fault, InFlight, LinkTarget, NodeId, Span, MessageAction};
+use seedbed_sim::{Direction, Fault, InFlight, LinkTarget, MessageAction, NodeId, Span};
 use seedbed_view::view::{FaultView, SettingView};
 
 use super::{Item, MenuKind, matching, typed_span};

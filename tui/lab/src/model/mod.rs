@@ -16,7 +16,6 @@ pub use catalog::{Catalog, Entry};
 pub use command::{Command, Goal, Moment};
 pub(crate) use lab::speeds;
 pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome};
-pub(crate) use lab::SPEEDS;
 pub(crate) use lesson::{Lesson, Opening, Playback, Prompt, Rerun, goal_of_stop};
 pub(crate) use path::lesson_named;
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};

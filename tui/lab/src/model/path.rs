@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use seedbed_model::file::{Choice, Presentation};
 use seedbed_model::catalog::{self, CATALOG};
+use seedbed_model::file::{Choice, Presentation};
 
 use super::{Model, Parent};
 use crate::actions::Context;

@@ -27,8 +27,8 @@ pub(crate) use anomalies::selected_line as selected_anomaly_line;
 pub(crate) use charts::marks_harm;
 pub use in_flight::matching as matching_messages;
 pub use nodes::matching as matching_nodes;
-pub use storage::stores;
 pub(crate) use storage::TWO_STORES;
+pub use storage::stores;
 
 use ratatui::layout::Rect;
 

@@ -2,8 +2,8 @@
 //! wherever that cell occurs.
 
 use ratatui::buffer::Buffer;
-use seedbed_view::draw::Paint;
 use seedbed_ordered::SortedMap;
+use seedbed_view::draw::Paint;
 use ttf_parser::{Face, GlyphId};
 use zeno::{Command, PathBuilder, Style};
 

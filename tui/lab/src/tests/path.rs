@@ -1,7 +1,7 @@
 //! Tests of a lesson's choices and subject, and of the path from one lesson to the next.
 
-use seedbed_model::file::Presentation;
 use seedbed_model::catalog::{self, CATALOG};
+use seedbed_model::file::Presentation;
 use seedbed_test_size::chosen;
 
 use super::lesson_steps::{answer, lesson};

@@ -7,9 +7,9 @@
 use ttf_parser::{Face, GlyphId};
 use zeno::{Command, Join, PathBuilder, Stroke, Style};
 
-use seedbed_view::draw::{Look, Paint, Pen, Picture, Theme};
-use seedbed_view::draw::canvas::{Anchor, Area, Point, Shape};
 use seedbed_lab::picture::raster::{Outline, Pixels, font};
+use seedbed_view::draw::canvas::{Anchor, Area, Point, Shape};
+use seedbed_view::draw::{Look, Paint, Pen, Picture, Theme};
 
 /// The number of pixels per picture unit.
 const SCALE: f32 = 2.0;

@@ -15,9 +15,9 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
-use seedbed_text::encoding::decode as decode_text;
 use seedbed_inspector::{Evolution, Mistake, Objection};
 use seedbed_text::diagnostic::{Origin, Problem};
+use seedbed_text::encoding::decode as decode_text;
 use toml_edit::{Document, Key, Table, Value};
 
 use super::files::read_input;

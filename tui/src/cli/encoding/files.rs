@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use anyhow::{Context, ensure};
-use seedbed_text::encoding::decode as decode_text;
 use seedbed_encoding::avro::{Container, Header};
 use seedbed_encoding::protobuf::descriptor_set;
 use seedbed_encoding::schema::{Files, Sources};
@@ -15,6 +14,7 @@ use seedbed_encoding::text::entities;
 use seedbed_encoding::{self as encoding, Schema, parquet};
 use seedbed_inspector::Mistake;
 use seedbed_ordered::{SortedMap, SortedSet};
+use seedbed_text::encoding::decode as decode_text;
 
 use super::git::{Commit, normal, path_under};
 use super::search::{Project, Search};

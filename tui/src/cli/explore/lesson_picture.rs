@@ -5,7 +5,6 @@ use clap::Args;
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Model;
 use seedbed_lab::theme::Theme;
-use seedbed_tools::draw;
 
 use crate::cli::Environment;
 use crate::cli::arguments::RunArgs;

@@ -3,10 +3,10 @@
 use std::ops::ControlFlow;
 
 use anyhow::{Context, bail};
-use seedbed_text::words::plural as counted;
 use seedbed_query::sql::dump::Losses;
 use seedbed_query::{Database, Language, Report, Statement};
 use seedbed_sim::Seed;
+use seedbed_text::words::plural as counted;
 use seedbed_workbench::Script;
 use seedbed_workbench::load::{LoadError, load_rdf_xml, load_turtle};
 use seedbed_workbench::render::{self, Format, ResultWriter};

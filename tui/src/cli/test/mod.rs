@@ -121,7 +121,7 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
     print_logs(&run.record, &arguments);
 
     let summary = swept.zip(seeds).map(|((lines, _), seeds)| {
-        let mut tally = Tally::new(&Header::new(&report.scenario, &scenario, seeds, Until::All));
+        let mut tally = Tally::new(&Header::new(&report.scenario, scenario, seeds, Until::All));
         lines.iter().for_each(|line| tally.add(line));
         tally
     });
@@ -261,7 +261,12 @@ fn report_text(env: &Environment, report: &Report, path: &Path, arguments: &Argu
         );
     }
     let is_repeatable = report.execution.is_some_and(|it| it.repeatable);
-    if is_repeatable && report.verdicts.iter().any(|it| it.is_violated()) {
+    if is_repeatable
+        && report
+            .verdicts
+            .iter()
+            .any(seedbed_report::VerdictReport::is_violated)
+    {
         add("shrink", &(command("shrink") + " --out small.toml"));
     }
     add("draw", &(command("draw") + " --out run.svg"));

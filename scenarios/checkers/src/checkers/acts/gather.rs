@@ -1,8 +1,8 @@
 //! The matching of reads to the writes that they observed, including the choices for ambiguous
 //! reads.
 
-use seedbed_text::words::counted;
 use seedbed_ordered::SortedMap;
+use seedbed_text::words::counted;
 use seedbed_text::{Text, text};
 
 use crate::checkers::story::{object, quote_or_nothing, tell};

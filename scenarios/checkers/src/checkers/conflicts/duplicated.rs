@@ -14,8 +14,8 @@
 //! once, while a failed operation does not count. Writes of whole values are idempotent and are not
 //! checked. The check takes O(observations × elements) time.
 
-use seedbed_text::words::counted;
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
+use seedbed_text::words::counted;
 use seedbed_text::{Text, text};
 
 use crate::history::{Function, History, Operation, OperationId, Value};

@@ -9,8 +9,8 @@
 //! written as a whole. The check uses reads and, if they are available, the final contents. It
 //! takes O(observations × siblings) time.
 
-use seedbed_text::words::counted;
 use seedbed_ordered::SortSlice;
+use seedbed_text::words::counted;
 use seedbed_text::{Text, text};
 
 use crate::history::{KeyId, OperationId};

@@ -5,9 +5,9 @@
 //! that the timeouts have passed, or that the message has been delivered many times. A long backlog
 //! that is still shrinking is not stuck.
 
-use seedbed_text::words::counted;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, RequestId};
+use seedbed_text::words::counted;
 use seedbed_text::{Text, text};
 
 use super::{Account, System, operation_of, rows, violation};

@@ -40,7 +40,6 @@ use seedbed_text::{Text, text};
 pub use backlog::has_stuck_consumer;
 pub use records::{Damage, DamageKind, DamageLog};
 pub use recovery::{check_recovery, needs_twin};
-pub(crate) use recovery::recovery_time;
 
 use super::story::user;
 use super::{

@@ -9,9 +9,9 @@
 //! All requests are examined together, and then those of each handler, because frequent reads can
 //! hide that all writes fail.
 
-use seedbed_text::words::grouped;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, Span};
+use seedbed_text::words::grouped;
 use seedbed_text::{Text, text};
 
 use super::{Account, System, request_line, statement, violation};
@@ -64,14 +64,9 @@ pub fn needs_twin(question: &Question<'_>) -> bool {
     last_trigger(question).is_some_and(|(_, end)| sent_from(question.history, end).any(has_failed))
 }
 
-/// Returns the time from the end of the last trigger until goodput was normal, or until the load
-/// ended if it never was. Returns `None` if recovery cannot be checked. The requests before the
-/// first trigger take the place of a twin.
-pub(crate) fn recovery_time(question: &Question<'_>) -> Option<Span> {
-    check_recovery(question, &System::default()).1
-}
-
-/// Returns the verdict on recovery, and the time that it took.
+/// Returns the verdict on recovery, and the time from the end of the last trigger until goodput was
+/// normal, or until the load ended if it never was. The requests before the first trigger take the
+/// place of a twin.
 pub fn check_recovery(question: &Question<'_>, system: &System) -> (Judgement, Option<Span>) {
     let history = question.history;
     let Some((trigger, from)) = last_trigger(question) else {

@@ -1,7 +1,7 @@
 //! Durability of objects that accumulate updates: lists, sets, queues and counters.
 
-use seedbed_text::words::counted;
 use seedbed_ordered::{SortedMap, SortedSet};
+use seedbed_text::words::counted;
 use seedbed_text::{Text, text};
 
 use crate::checkers::conflicts::objects::{Kind, elements};

@@ -50,8 +50,8 @@ mod view;
 
 use seedbed_text::{Text, text};
 
-pub use access::{Access, tagged};
 pub(crate) use access::untagged;
+pub use access::{Access, tagged};
 pub use anomaly::{AnomalyKind, Dependency, DependencyKind, IsolationAnomaly, Names};
 pub use level::{CATALOG, IsolationLevel};
 pub use report::{IsolationReport, LevelVerdict};

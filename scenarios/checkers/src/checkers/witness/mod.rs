@@ -58,7 +58,6 @@
 //! a shorter proof of another kind ([`lock`]).
 
 mod legal;
-mod lines;
 mod lock;
 mod project;
 mod reason;
@@ -66,8 +65,6 @@ mod relevance;
 mod search;
 #[cfg(test)]
 mod tests;
-
-pub(crate) use lines::WitnessLines;
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -113,7 +110,12 @@ impl Core {
 /// Returns a minimal set of operations that proves a violation found by `check`. `hint` lists the
 /// operations in the checker's own proof, with the culprit last. Returns `None` if `check` finds no
 /// violation within the budget, or relies on the replicas' final contents.
-pub(crate) fn minimise(question: &Question<'_>, check: Check, hint: &[OperationId]) -> Option<Core> {
+#[cfg(test)]
+pub(crate) fn minimise(
+    question: &Question<'_>,
+    check: Check,
+    hint: &[OperationId],
+) -> Option<Core> {
     CoreSearch::new(question, check).core(hint)
 }
 

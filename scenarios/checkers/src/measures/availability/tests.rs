@@ -153,7 +153,7 @@ fn reads_that_succeed_do_not_hide_an_outage_of_writes() {
     assert_eq!(availability_of(&sketch.history, Access::Reads).outages, 0);
     let of_writes = outages_of(&sketch.history, Access::Writes)[0];
     assert_eq!(
-        all_outages(&sketch.history),
+        selected_outages(&sketch.history, Selection::default()),
         [(of_writes, Some(Access::Writes))]
     );
 }

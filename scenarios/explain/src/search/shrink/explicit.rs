@@ -42,11 +42,11 @@ pub(super) fn write_down(
     // apply to the new file.
     let changes = std::mem::take(&mut written.scenario.changes);
     let mut found = jumps::first_violating(&written, goal);
-    let mut error = ShrinkError::NotWrittenDown(goal.asked);
+    let mut error = ShrinkError::NotWrittenDown(goal.asked.into());
     if found.is_none() && !changes.is_empty() {
         written.scenario.changes = changes;
         found = jumps::first_violating(&written, goal);
-        error = ShrinkError::NeedsTimedChange(goal.asked);
+        error = ShrinkError::NeedsTimedChange(goal.asked.into());
     }
     let found = found.ok_or_else(|| goal.failure(error))?;
     if is_calm(&found) {

@@ -83,7 +83,6 @@ use seedbed_view::view::IncidentKind;
 
 pub use explain::{About, Reason};
 pub use lab::{Hands, Lab, OneByOne, Open, Watch};
-pub(crate) use tell::ShrunkJson;
 
 pub(super) use explain::delivered_at_once;
 use lab::{Goal, Requirements, incident_kinds, is_online};
@@ -184,14 +183,14 @@ pub enum ShrinkError {
         "the run violates {0}, but not when it is written down step by step: it depends on something that a scenario \
          file can't express"
     )]
-    NotWrittenDown(CheckId),
+    NotWrittenDown(Box<CheckId>),
     /// The violation depends on a `[[change]]` that does not apply to the rewritten file, such as
     /// one that edits a workload.
     #[error(
         "the run violates {0}, but not without its `[[change]]` tables, which do not apply once the run is written down step \
          by step; apply settings from the start, and use `[[message]]` for the fates of messages"
     )]
-    NeedsTimedChange(CheckId),
+    NeedsTimedChange(Box<CheckId>),
     /// An advised cure does not make a regression test pass.
     #[error("no regression file passes with {options}. With the whole scenario: {reason}")]
     Uncured {
@@ -291,7 +290,7 @@ pub fn shrink(
         (Ok(found), Some(_)) => Found {
             scenario: test
                 .loosen(&found.scenario)
-                .ok_or(ShrinkError::NotWrittenDown(asked))?,
+                .ok_or(ShrinkError::NotWrittenDown(asked.into()))?,
             ..found
         },
         (Err(_), Some([_, ..])) => whole(&scenario, &report, &test)?,
@@ -299,7 +298,7 @@ pub fn shrink(
     };
     let violation = goal
         .violation(&smallest)
-        .ok_or(ShrinkError::NotWrittenDown(asked))?;
+        .ok_or(ShrinkError::NotWrittenDown(asked.into()))?;
     let lost_kind = kind.filter(|kind| {
         goal.requirements.kind.is_none() && {
             let run = lab.run(&smallest, seed, Keep::Everything);
@@ -358,7 +357,7 @@ fn search_confirmed(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, S
         if goal.violation(&found.scenario).is_some() {
             return Ok(found);
         } else if !goal.stops_at_first_finding {
-            return Err(goal.failure(ShrinkError::NotWrittenDown(goal.asked)));
+            return Err(goal.failure(ShrinkError::NotWrittenDown(goal.asked.into())));
         }
         // The checker withdrew the finding at which the candidate's run was stopped.
         goal.stops_at_first_finding = false;
@@ -372,7 +371,7 @@ fn whole(scenario: &Scenario, report: &Report, test: &Test<'_>) -> Result<Found,
         let options = with_settings(String::new(), cure).trim_start().to_owned();
         return Err(ShrinkError::Uncured { options, reason });
     } else if !test.works(scenario) {
-        return Err(ShrinkError::NotWrittenDown(test.asked));
+        return Err(ShrinkError::NotWrittenDown(test.asked.into()));
     }
     let counts = report.operations;
     Ok(Found {
@@ -407,7 +406,7 @@ fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError
     let is_least = !goal.is_over();
     if files::is_expressible(scenario) {
         smallest = files::reread(&smallest)
-            .ok_or_else(|| goal.failure(ShrinkError::NotWrittenDown(goal.asked)))?;
+            .ok_or_else(|| goal.failure(ShrinkError::NotWrittenDown(goal.asked.into())))?;
     }
     Ok(Found {
         scenario: smallest,

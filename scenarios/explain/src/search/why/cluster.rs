@@ -258,7 +258,7 @@ impl Narrative<'_> {
                 elapsed(request.invoked_at, reply.at),
             );
             let text = if contacted.is_empty() {
-                text!("{client} could not send {what} to any replica.").into()
+                text!("{client} could not send {what} to any replica.")
             } else if request.is_ok() {
                 text!("{client} sent {what} to {names}, and had to wait {wait} for the answer.")
             } else if let Some(Completion::Fail(reason)) = request.completion() {

@@ -233,7 +233,7 @@ impl Confirmation<'_, '_> {
             cost: cure.cost.clone(),
         });
         self.diagnosis.other_cures = others.collect();
-        let sentence = shown(&first.design.condition(), &result);
+        let sentence = shown(first.design.condition(), &result);
         self.sentences.push(Some(text!("{sentence} {remarks}")));
         self.is_confirmed = true;
     }

@@ -253,7 +253,7 @@ impl Search<'_, '_> {
         changed.expectations.extend(&self.failed);
 
         let run = match self.reruns.screen(&changed) {
-            Screened::Finished(run) => run,
+            Screened::Finished(run) => *run,
             Screened::Violated => return Err(Some(Progress::OtherEvents)),
             Screened::Abandoned => return Err(None),
         };

@@ -214,7 +214,7 @@ impl Narrative<'_> {
                 noun(update)
             );
         }
-        self.continue_with(send, text + ".");
+        self.continue_with(send, &(text + "."));
         self.step(
             delivery,
             text!("{} reaches {receiver} from {sender}", noun(update)),

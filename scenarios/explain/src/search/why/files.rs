@@ -79,7 +79,7 @@ impl Narrative<'_> {
                     && other.changed_at.is_some_and(|at| at <= send.at)
             });
             for (it, other) in others.take(NAMED_MAX) {
-                self.continue_with(*it, text!("It also {}.", other.omission));
+                self.continue_with(*it, &text!("It also {}.", other.omission));
             }
             self.step_from_trace(crash);
             named.push(note.node);

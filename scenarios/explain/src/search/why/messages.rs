@@ -3,7 +3,6 @@
 //! Sends, deliveries, losses and crashes are facts. Their meaning to the program is inferred, and
 //! each explanation says so.
 
-use seedbed_text::words::counted;
 use seedbed_checkers::checkers::story::shorten;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::history::{Function, Operation, Value};
@@ -12,6 +11,7 @@ use seedbed_model::trace::{TraceEvent, What};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_session::evidence::missed_update;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_text::words::counted;
 use seedbed_text::{Piece, Text, text};
 
 use super::carriers::Carriers;

@@ -124,14 +124,14 @@ impl<'a> Narrative<'a> {
     }
 
     /// Adds a sentence to the cause that makes sense only after the previous one.
-    pub(super) fn continue_with(&mut self, event: TraceEvent, text: Text) {
-        self.add_cause(Some(event), &text.into(), SentenceRole::Sequel);
+    pub(super) fn continue_with(&mut self, event: TraceEvent, text: &Text) {
+        self.add_cause(Some(event), text, SentenceRole::Sequel);
     }
 
     /// Adds a dependency cycle to the cause. A short report leaves it out.
     pub(super) fn because_of_cycle(&mut self, cycle: &str) {
         let text = text!("The dependencies form a cycle: {cycle}.");
-        self.add_cause(None, &text.into(), SentenceRole::Detail);
+        self.add_cause(None, &text, SentenceRole::Detail);
     }
 
     /// Adds a sentence to the cause unless it is already there, and returns its index.
@@ -147,7 +147,7 @@ impl<'a> Narrative<'a> {
     /// Adds a family's statements to the cause, and their events to the story.
     fn add_statements(&mut self, statements: Vec<Sentence>) {
         for Sentence { event, text, role } in statements {
-            self.add_cause(event, &text.into(), role);
+            self.add_cause(event, &text, role);
             event.into_iter().for_each(|it| self.step_from_trace(it));
         }
     }
@@ -296,7 +296,7 @@ impl<'a> Narrative<'a> {
             .collect();
         for fault in &faults[faults.len().saturating_sub(2)..] {
             let start = self.run.fault_start(fault);
-            let text = self.fault_statement(fault).into();
+            let text = self.fault_statement(fault);
             let statement = self.add_cause(Some(start), &text, SentenceRole::Detail);
             self.step_from_trace(start);
             self.suspects.push(Suspect { fault, statement });

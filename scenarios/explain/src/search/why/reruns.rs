@@ -53,7 +53,7 @@ pub(super) struct Reruns<'a> {
 
 /// The end of a rerun that is only of interest if it violates nothing.
 pub(super) enum Screened {
-    Finished(Session),
+    Finished(Box<Session>),
     Violated,
     /// It was too long, or the search has stopped.
     Abandoned,
@@ -214,7 +214,7 @@ impl<'a> Reruns<'a> {
             |run: &Session| run.position() > SHORT_RUN_STEPS && run.evidence().finding_count() > 0;
         let is_futile = |run: &Session| run.position() > steps_max || has_violation(run);
         match self.run_until(scenario, self.seed, Keep::Digest, &is_futile) {
-            Some(run) if run.is_over() => Screened::Finished(run),
+            Some(run) if run.is_over() => Screened::Finished(Box::new(run)),
             Some(run) if has_violation(&run) => Screened::Violated,
             _ => Screened::Abandoned,
         }

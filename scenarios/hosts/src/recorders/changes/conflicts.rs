@@ -11,13 +11,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_text::words::plural;
 use seedbed_base::kv::Content;
 use seedbed_crdt::versioning::{ActorId, Dot};
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
 use seedbed_multi_leader::{Clock, Conflict, Conflicts as Rule, Node, Stamp};
 use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{Instant, NodeId, Span, WallTime};
+use seedbed_text::words::plural;
 use seedbed_view::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableRow, TableView, Tone,
 };

@@ -4,12 +4,12 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use seedbed_text::words::plural;
 use seedbed_crdt::versioning::VersionVector;
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
 use seedbed_multi_leader::Update;
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Instant, NodeId};
+use seedbed_text::words::plural;
 use seedbed_view::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };

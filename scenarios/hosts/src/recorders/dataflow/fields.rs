@@ -2,11 +2,11 @@
 
 use std::ops::Range;
 
-use seedbed_text::words::plural;
 use seedbed_encoding::text::notation;
 use seedbed_encoding::{Annotation, Codec, Format, Role, Step, Value};
 use seedbed_model::families::words;
 use seedbed_services::{Damage, DamageKind, Encoded, Schema, Version};
+use seedbed_text::words::plural;
 use seedbed_view::view::ColumnStyle::{Optional, Text};
 use seedbed_view::view::{TableCell, TableColumn, TableRow, TableView, Tone};
 

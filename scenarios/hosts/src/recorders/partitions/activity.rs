@@ -1,11 +1,11 @@
 //! Remembers the recent requests and the moves of a partitioned cluster, for its picture.
 
 use imbl::{OrdMap, Vector};
-use seedbed_text::words::plural;
 use seedbed_model::cluster::recorder::{Observed, Step};
 use seedbed_model::families::words;
 use seedbed_partitioning::{Message, Node, Note, Range};
 use seedbed_sim::{Instant, NodeId};
+use seedbed_text::words::plural;
 use seedbed_view::view::marks::{Mark, Sign};
 
 use super::State;

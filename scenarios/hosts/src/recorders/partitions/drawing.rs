@@ -1,9 +1,9 @@
 //! Builds the picture of a partitioned cluster from what its nodes believe.
 
-use seedbed_text::words::plural;
 use seedbed_ordered::SortedSet;
 use seedbed_partitioning::{Index, Partition, Placement, Range};
 use seedbed_sim::{NodeId, NodeState};
+use seedbed_text::words::plural;
 use seedbed_view::view::drawings::partitions::{Block, NodeBox, PartitionsDrawing};
 use seedbed_view::view::marks::{Mark, Sign};
 

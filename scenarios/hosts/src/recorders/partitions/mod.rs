@@ -12,12 +12,12 @@ mod requests;
 
 use bytes::Bytes;
 use imbl::OrdMap;
-use seedbed_text::words::plural;
 use seedbed_model::cluster::recorder::{Observed, Recorder, RunState, Step};
 use seedbed_model::families::words;
 use seedbed_ordered::SortedSet;
 use seedbed_partitioning::{Config, DataNode, Node, Note, Partition, Range, Settings, Usage};
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 use seedbed_view::view::drawings::Drawing;
 use seedbed_view::view::{
     BarsView, ColumnStyle, MarkView, PartKind, PartView, ProtocolSection, RowView, SectionKind,

@@ -1,11 +1,11 @@
 //! Describes the latest requests of a partitioned cluster, and whom the last one asked.
 
-use seedbed_text::words::plural;
 use seedbed_checkers::history::{Function, Operation, Value};
 use seedbed_checkers::measures::{WrongQuery, wrong_queries};
 use seedbed_model::families::words;
 use seedbed_partitioning::Query;
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 use seedbed_view::view::drawings::partitions::RequestLine;
 use seedbed_view::view::marks::{Mark, Sign};
 

@@ -1,11 +1,11 @@
 //! Builds a lesson's picture of a key's replicas, between the quorums of its latest requests.
 
 use bytes::Bytes;
-use seedbed_text::words::plural;
 use seedbed_base::kv::Operation;
 use seedbed_leaderless::{Config, Conflicts, QuorumSizes};
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
 use seedbed_sim::{NodeId, Reason, Span};
+use seedbed_text::words::plural;
 use seedbed_view::view::drawings::quorums::{Answer, Quorum, QuorumsDrawing};
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::values::Datum;

@@ -8,11 +8,11 @@
 //!                                                   → repaired
 //! ```
 
-use seedbed_text::words::plural;
 use seedbed_leaderless::{Config, Overlap, QuorumSizes};
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 use seedbed_view::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };

@@ -1,10 +1,10 @@
 //! Shows the versions and the locks that the partitions hold at one moment.
 
 use bytes::Bytes;
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::isolation::transaction_name;
 use seedbed_ordered::SortedSet;
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 use seedbed_transactions::{Keys, LockMode, Partition, Row, Session, TransactionId};
 use seedbed_view::view::ColumnStyle::{Optional, Text};
 use seedbed_view::view::{ProtocolSection, SectionKind, TableCell, TableRow, TableView, Tone};

@@ -1,11 +1,11 @@
 //! Shows a few transactions side by side, with a column for each client and time running down.
 
 use bytes::Bytes;
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::isolation::transaction_name;
 use seedbed_checkers::history::OperationId;
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 use seedbed_transactions::{Cause, Commit, Settings};
 use seedbed_view::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,

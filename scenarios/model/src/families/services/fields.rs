@@ -367,9 +367,10 @@ pub(super) fn generated(pass: &mut Pass<'_>, it: &mut Generated) {
 }
 
 pub(super) fn standard_job() -> Job {
-    let mut job = Job::default();
-    job.version = 2;
-    job
+    Job {
+        version: 2,
+        ..Job::default()
+    }
 }
 
 pub(super) fn job(pass: &mut Pass<'_>, it: &mut Job) {

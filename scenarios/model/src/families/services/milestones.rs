@@ -1,9 +1,9 @@
 //! The notes that belong in a report's narrative. The session keeps the first few of each kind, and
 //! counts the rest.
 
-use seedbed_text::words::plural;
 use seedbed_services::{DamageKind, JobKind, Note, Redelivery};
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 
 use crate::families::words;
 

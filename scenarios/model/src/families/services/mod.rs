@@ -43,13 +43,13 @@ mod write;
 
 pub use upgrade::upgrade_scenario;
 
-use seedbed_text::diagnostic::Problem;
 use seedbed_base::inspect::Role;
 use seedbed_checkers::bounds::DATAFLOW_MEASURES;
 use seedbed_layers::Part;
 use seedbed_services::{Message, Note, Statement, Target};
 use seedbed_sim::{NodeId, Span};
 use seedbed_storage::EngineKind;
+use seedbed_text::diagnostic::Problem;
 use seedbed_view::view::{MainPicture, NodeRole};
 
 use super::checks::Checks;

@@ -1,9 +1,9 @@
 //! Converts the errors of the step parser and of the codecs to the reader's problems.
 
-use seedbed_text::diagnostic::Problem;
 use seedbed_encoding::text::notation;
 use seedbed_encoding::{Error, Place, Value};
 use seedbed_services::{Schema, Settings, Statement, StepError, Version};
+use seedbed_text::diagnostic::Problem;
 
 use super::nodes::client_version;
 use crate::file::{alternatives, nearest, quoted};

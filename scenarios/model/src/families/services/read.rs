@@ -2,11 +2,11 @@
 //!
 //! Parts refer to each other by name, so all of them are read before any step or subscription.
 
-use seedbed_text::diagnostic::Problem;
 use seedbed_ordered::SortedSet;
 use seedbed_services::{
     Broker, Consumer, Handler, JobKind, Schema, Service, Settings, Step, StepError, Store,
 };
+use seedbed_text::diagnostic::Problem;
 
 use super::{fields, layers, nodes, problems, schemas};
 use crate::file::diagnostic::Place;

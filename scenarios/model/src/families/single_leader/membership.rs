@@ -14,7 +14,7 @@ pub(super) fn changes(scope: Scope<'_>) -> Form<'_, Vec<VoterChange>> {
     let (at, node, votes) = (Span::ZERO, NodeId(0), true);
     let blank = VoterChange { at, node, votes };
     let change = form::table("a change of voters", blank, move |pass, change| {
-        change_fields(pass, change, scope)
+        change_fields(pass, change, scope);
     });
     change.array(OF, CHANGES_MAX)
 }

@@ -1,8 +1,8 @@
 //! Reads, writes and validates the settings of the `transactions` protocol.
 
 use bytes::Bytes;
-use seedbed_text::words::plural;
 use seedbed_ordered::SortSlice;
+use seedbed_text::words::plural;
 use seedbed_transactions::{Commit, SETTINGS, Settings, Timestamps};
 
 use crate::families::declared;

@@ -15,9 +15,9 @@ pub(crate) mod limits;
 mod merge;
 mod text;
 
-use seedbed_text::diagnostic::Problem;
 use seedbed_ordered::SortSlice;
 use seedbed_profiles::{Config, Expansion, Profile};
+use seedbed_text::diagnostic::Problem;
 use toml::de::DeTable;
 
 use super::diagnostic::{Place, Problems};

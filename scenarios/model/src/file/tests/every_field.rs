@@ -8,8 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use seedbed_text::diagnostic::Diagnostic;
 use seedbed_test_size as size;
+use seedbed_text::diagnostic::Diagnostic;
 use toml::de::{DeTable, DeValue};
 use toml_edit::{DocumentMut, Item, TableLike, Value};
 

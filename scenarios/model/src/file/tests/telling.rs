@@ -23,9 +23,15 @@ fn more_mistakes_than_anybody_reads_are_counted() {
     let steps = "[[step]]\nat = 5\n".repeat(150);
     let errors = crate::file::parse("small.toml", &format!("{SMALL}{steps}"));
     let errors = errors.expect_err("many mistakes");
-    assert_eq!(errors.diagnostics().len(), crate::file::DIAGNOSTICS_MAX);
+    assert_eq!(
+        errors.diagnostics().len(),
+        crate::file::diagnostic::DIAGNOSTICS_MAX
+    );
     // Each step has a wrong `at`, and lacks a client, an action and a key.
-    assert_eq!(errors.untold(), 150 * 4 - crate::file::DIAGNOSTICS_MAX);
+    assert_eq!(
+        errors.untold(),
+        150 * 4 - crate::file::diagnostic::DIAGNOSTICS_MAX
+    );
 }
 
 #[test]

@@ -9,7 +9,6 @@
 
 use seedbed_text::diagnostic::Problem;
 
-
 use super::{LatencyFile, Line, Unit, comments_above, data_lines, unit};
 
 struct Row {

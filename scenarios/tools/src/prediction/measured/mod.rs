@@ -15,10 +15,10 @@ mod percentiles;
 mod ping;
 mod unit;
 
-use seedbed_text::diagnostic::{Origin, Problem, Diagnostic};
 use seedbed_model::file::duration::parse_nanos;
 use seedbed_model::file::quoted;
 use seedbed_sim::{Distribution, Span};
+use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::encoding;
 
 use self::unit::Unit;

@@ -12,8 +12,8 @@
 //!
 //! The format has no unit. `HistogramLogProcessor` and `wrk2` print milliseconds by default.
 
-use seedbed_text::diagnostic::Problem;
 use seedbed_sim::{Distribution, Span};
+use seedbed_text::diagnostic::Problem;
 
 use super::{Latency, LatencyFile, Line, Unit, comments_above, data_lines, unit, unquoted};
 

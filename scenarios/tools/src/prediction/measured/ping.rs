@@ -9,7 +9,6 @@
 
 use seedbed_text::diagnostic::Problem;
 
-
 use super::{LatencyFile, Line, Unit, data_lines};
 
 /// The substrings that identify a reply line, in lower case. Every reply contains one of them,

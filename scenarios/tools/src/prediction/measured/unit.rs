@@ -3,7 +3,6 @@
 
 use seedbed_text::diagnostic::Problem;
 
-
 use super::Line;
 
 /// The unit that applies to a file's numbers when they have no unit of their own.

@@ -6,10 +6,10 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 use ratatui::text::{Line, Span};
+use seedbed_query::Language;
 use seedbed_text::words::grouped;
 use seedbed_text::words::plural as counted;
 use seedbed_view::view::bytes;
-use seedbed_query::Language;
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::editor::{columns, row_of, shown};

@@ -29,9 +29,9 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use clap::Args;
-use seedbed_view::draw::Theme as PageTheme;
 use seedbed_query::{Database, Language, sql};
 use seedbed_sim::Seed;
+use seedbed_view::draw::Theme as PageTheme;
 use seedbed_workbench::Script;
 
 use self::input::Input;

@@ -3,10 +3,10 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use seedbed_text::diagnostic::Diagnostic;
 use seedbed_query::catalog::{Table, View};
 use seedbed_query::{Database, Footprint, Language, Report};
 use seedbed_sim::Seed;
+use seedbed_text::diagnostic::Diagnostic;
 
 use super::editor::Editor;
 use super::graph::Graph;

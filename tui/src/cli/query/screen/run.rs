@@ -3,9 +3,9 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use seedbed_text::diagnostic::Diagnostic;
 use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_query::{Database, Footprint, Language, Rows, Sink, Step, Value};
+use seedbed_text::diagnostic::Diagnostic;
 use seedbed_workbench::sample::Sample;
 use seedbed_workbench::{Script, render};
 

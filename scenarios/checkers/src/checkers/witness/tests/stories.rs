@@ -2,7 +2,7 @@
 
 use seedbed_sim::Instant;
 
-use crate::checkers::witness::{WitnessLines, explain, lock};
+use crate::checkers::witness::{explain, lock};
 use crate::checkers::{Clock, Model, NullRead, Order, Question, Setting, Witness};
 use crate::history::sketch::{Sketch, write};
 use crate::history::{Completion, Function, History, OperationId, Value};
@@ -137,9 +137,6 @@ fn by_lines_in_the_order_of_sessions() {
     let witness = told(&s.history, &setting, Clock::Lines(&lines));
     let story = format!("{}\n{}", witness.summary, witness.story.join("\n"));
     insta::assert_snapshot!("sessions_by_lines", story);
-    let lines = WitnessLines::new(&s.history, &witness, &lines);
-    assert_eq!(lines.culprit, Some(25));
-    assert_eq!(lines.witness.last(), Some(&25));
 }
 
 #[test]

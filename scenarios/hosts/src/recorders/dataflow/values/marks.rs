@@ -1,10 +1,10 @@
 //! The faults, failures, protections and harm in a story.
 
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::dataflow::request_of;
 use seedbed_encoding::Format;
 use seedbed_services::{Damage, DamageKind, Failure, JobKind, Note, Redelivery, Target};
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::values::{
     Disagreement, Landing, Line, Period, PeriodKind, Remark, Request, When,

@@ -1,11 +1,11 @@
 //! The part of a story that happens in stores, locks and brokers.
 
 use bytes::Bytes;
-use seedbed_text::words::plural;
 use seedbed_encoding::Value;
 use seedbed_ordered::SortedMap;
 use seedbed_services::{Activity, Fact, Operation, Store, Target};
 use seedbed_sim::{EventId, NodeId, RequestId, Span};
+use seedbed_text::words::plural;
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{Datum, Landing, When};
 

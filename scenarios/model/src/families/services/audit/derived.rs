@@ -4,8 +4,8 @@
 
 use std::cell::LazyCell;
 
-use seedbed_checkers::checkers::Support;
 use seedbed_checkers::bounds::Samples;
+use seedbed_checkers::checkers::Support;
 use seedbed_checkers::checkers::dataflow::{DERIVED_DATA, Finding, STALE_READ, excerpt};
 use seedbed_checkers::checkers::story::shorten;
 use seedbed_encoding::Value;

@@ -37,7 +37,6 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_text::words::{grouped, plural};
 use seedbed_checkers::bounds::Samples;
 use seedbed_checkers::checkers::dataflow::{
     Finding, LOST_EFFECT, LOST_MESSAGE, LOST_RECORD, LOST_UPDATE, REPEATED_EFFECT, UNFINISHED_WORK,
@@ -49,6 +48,7 @@ use seedbed_checkers::measures::Loss;
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_services::{Activity, Encoded, Fact, Note, Place, Receiver, Settings};
 use seedbed_sim::{Instant, NodeId, RequestId, Span};
+use seedbed_text::words::{grouped, plural};
 
 use crate::cluster::JournalEntry;
 use crate::families::checks::FinishedRun;

@@ -1,11 +1,11 @@
 //! Explains a violation with the events of another layer: a failover, or an interrupted handler.
 
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::dataflow::Finding;
 use seedbed_layers::LowerConfig;
 use seedbed_ordered::SortSlice;
 use seedbed_services::{Note, Place, Target};
 use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_text::words::plural;
 use seedbed_text::{Text, text};
 
 use super::{Inquiry, is_failure};

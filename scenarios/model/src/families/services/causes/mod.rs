@@ -8,13 +8,13 @@ mod layers;
 mod losses;
 mod outages;
 
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::dataflow::{
     DECODING_ERROR, LOST_FIELD, RECOVERY, STUCK_CONSUMER, request_of,
 };
 use seedbed_ordered::SortedSet;
 use seedbed_services::{DamageKind, Failure, Note, Place, Redelivery, Settings};
 use seedbed_sim::{EventId, Instant, NodeId, RequestId};
+use seedbed_text::words::plural;
 use seedbed_text::{Piece, Text, text};
 
 pub(super) use self::outages::of_outage;
@@ -166,7 +166,7 @@ impl<'a> Inquiry<'a> {
         })?;
         self.quote(first);
         self.repetition(first.0, again);
-        self.describe(again, &text!("applied {name} again"));
+        self.describe(again, text!("applied {name} again"));
         self.cause.moment = Some(again);
         self.cause.period = Some((self.violation.operation?.invoked_at, again.at));
         let Place::Store(store, _) = self.place(again.node)? else {
@@ -454,6 +454,6 @@ impl<'a> Inquiry<'a> {
     }
 
     fn quote(&mut self, (event, note): Noted<'_>) {
-        self.describe(event, &note.sentence(|node| self.name(node)));
+        self.describe(event, note.sentence(|node| self.name(node)));
     }
 }

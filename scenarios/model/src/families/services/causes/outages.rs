@@ -1,9 +1,9 @@
 //! Explains an outage by the first failure of its first request, and by what led to that failure.
 
-use seedbed_text::words::plural;
 use seedbed_checkers::checkers::dataflow::request_of;
 use seedbed_services::{Failure, Note, Place, Settings, Target};
 use seedbed_sim::NodeId;
+use seedbed_text::words::plural;
 use seedbed_text::{Text, text};
 use seedbed_view::view::IncidentKind;
 
