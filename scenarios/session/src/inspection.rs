@@ -68,7 +68,7 @@ impl Session {
     }
 
     /// Proposes a fault of the given kind for the node that the user has selected, and returns it
-    /// with a description. See [`nemesis::propose`](seedbed_model::nemesis::propose).
+    /// with a description. See [`nemesis::propose`].
     pub fn propose(&self, kind: &Kind, node: NodeId, number: u64) -> Option<(Fault, String)> {
         let plan = &self.plan;
         let fault = nemesis::propose(&plan.scenario, plan.seed, kind, node, number)?;
@@ -101,7 +101,7 @@ impl Session {
         sections::sections(&self.plan, &self.core, key, Arc::make_mut(&mut cache))
     }
 
-    /// Returns the values picture of a finished run that was opened with [`Keep::Everything`]. It
+    /// Returns the values picture of a finished run that was opened with [`Keep::Everything`](crate::Keep::Everything). It
     /// shows `keys`, or chooses them from `incidents`. This replays the run, so cache the result.
     pub fn values(&self, keys: &[String], incidents: &[Arc<IncidentView>]) -> Option<ValuesView> {
         let story = StoryScope { keys, incidents };
@@ -131,7 +131,7 @@ impl Session {
     }
 
     /// Returns the noteworthy moments so far that are not anomalies. The list is empty unless the
-    /// session was opened with [`Keep::Everything`].
+    /// session was opened with [`Keep::Everything`](crate::Keep::Everything).
     pub fn highlights(&self) -> Vec<Arc<HighlightView>> {
         self.core.highlights.iter().cloned().collect()
     }
@@ -149,7 +149,7 @@ impl Session {
     }
 
     /// Returns the space-time diagram up to the current time. It includes messages only with
-    /// [`Keep::Everything`].
+    /// [`Keep::Everything`](crate::Keep::Everything).
     pub fn diagram(&self, query: &DiagramQuery) -> DiagramView {
         super::diagram::view(&self.plan, &self.core, query)
     }
@@ -203,7 +203,7 @@ impl Session {
 
     /// Returns the incidents of a finished run, sorted by the event at which each occurred. Every
     /// [finding](Self::findings) is covered by an incident. The list is empty unless the session
-    /// was opened with [`Keep::Everything`]. This replays parts of the run, so cache the result.
+    /// was opened with [`Keep::Everything`](crate::Keep::Everything). This replays parts of the run, so cache the result.
     pub fn incidents(&self) -> Vec<Arc<IncidentView>> {
         if self.core.lifecycle.is_over_limit() {
             return Vec::new();
@@ -213,13 +213,13 @@ impl Session {
 
     /// Returns what went wrong in a finished run without violating a guarantee: outages, wrong
     /// results of queries, and missed bounds. Like [`incidents`](Self::incidents), they are sorted
-    /// by event and need [`Keep::Everything`].
+    /// by event and need [`Keep::Everything`](crate::Keep::Everything).
     pub fn symptoms(&self) -> Vec<Arc<IncidentView>> {
         super::symptoms::symptoms(&self.plan, &self.core, self)
     }
 
     /// Returns the main events of the timeline in the report of a finished run, sorted by
-    /// event. The list is empty unless the session was opened with [`Keep::Everything`].
+    /// event. The list is empty unless the session was opened with [`Keep::Everything`](crate::Keep::Everything).
     pub fn story(&self) -> Vec<StopView> {
         if self.plan.trace != TraceLevel::Full || !self.is_over() {
             return Vec::new();
@@ -248,7 +248,7 @@ impl Session {
         self.plan.scenario.duration
     }
 
-    /// Returns the [caveats](Scenario::caveats) of the scenario.
+    /// Returns the caveats of the scenario.
     pub fn caveats(&self) -> Vec<String> {
         self.plan.scenario.caveats()
     }
@@ -259,7 +259,7 @@ impl Session {
     }
 
     /// Returns a record of what happened to each message so far. The list is empty unless the
-    /// session was opened with [`Keep::Messages`].
+    /// session was opened with [`Keep::Messages`](crate::Keep::Messages).
     pub fn messages(&self) -> Vec<MessageSent> {
         let log = self.core.cluster.messages();
         let log = log.into_iter().flat_map(seedbed_sim::ChunkedVec::iter);

@@ -173,7 +173,7 @@ impl Session {
         }
     }
 
-    /// Starts recording the event history that sections need, as [`Keep::Everything`] does. Call
+    /// Starts recording the event history that sections need, as [`Keep::Everything`](crate::Keep::Everything) does. Call
     /// this at the start of a run whose sections or report will be needed. Otherwise each request
     /// for them may have to replay the run.
     pub fn record_sections(&mut self) {

@@ -30,7 +30,7 @@ use serde::{Serialize, Serializer};
 
 use crate::{visible, words};
 
-/// Like `format!`, but makes a [`Text`](crate::Text). An argument that is a text, an instant or a span
+/// Like `format!`, but makes a [`Text`]. An argument that is a text, an instant or a span
 /// keeps its parts, unless its placeholder has options.
 #[macro_export]
 macro_rules! text {

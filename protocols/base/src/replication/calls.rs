@@ -29,7 +29,7 @@ use crate::kv::{CausalContext, Operation, Reply};
 use seedbed_storage::{Change, EngineError, VALUE_BYTES_MAX};
 
 /// The maximum number of writes that a client can queue. Further writes fail as overloaded.
-pub(crate) const WAITING_WRITES_MAX: usize = 1024;
+pub const WAITING_WRITES_MAX: usize = 1024;
 
 /// A client's unfinished calls. `T` is the protocol-specific state of each call.
 #[derive(Clone, Debug)]

@@ -1,4 +1,4 @@
-//! Turns the settings that a protocol has [declared](seedbed_storage::settings) into the
+//! Turns the settings that a protocol has [declared](mod@seedbed_storage::settings) into the
 //! [fields](mod@crate::file::fields) of a table, and applies their traits.
 
 use seedbed_storage::settings::{Form, Safer, Setting};

@@ -17,7 +17,7 @@
 //! ```
 //!
 //! - **Facts** that follow from the settings alone are data, in a [`Descriptor`].
-//! - **Settings** are declared [once](seedbed_storage::settings), next to the protocol. Those
+//! - **Settings** are declared [once](mod@seedbed_storage::settings), next to the protocol. Those
 //!   declarations are used to read and write the settings and to reset them to their defaults
 //!   ([`declared`]). A setting that consists of more than a single value has its form in the
 //!   family's folder.

@@ -107,9 +107,7 @@ impl Core {
     }
 }
 
-/// Returns a minimal set of operations that proves a violation found by `check`. `hint` lists the
-/// operations in the checker's own proof, with the culprit last. Returns `None` if `check` finds no
-/// violation within the budget, or relies on the replicas' final contents.
+/// See [`CoreSearch::core`].
 #[cfg(test)]
 pub(crate) fn minimise(
     question: &Question<'_>,

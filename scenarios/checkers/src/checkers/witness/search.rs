@@ -142,7 +142,9 @@ impl<'a> CoreSearch<'a> {
         }
     }
 
-    /// See [`super::minimise`].
+    /// Returns a minimal set of operations that proves a violation found by the check. `hint` lists the
+    /// operations in the checker's own proof, with the culprit last. Returns `None` if the check finds no
+    /// violation within the budget, or relies on the replicas' final contents.
     pub(super) fn core(&mut self, hint: &[OperationId]) -> Option<Core> {
         let (scope, until, mut window) = self.scopes(hint).into_iter().find_map(|scope| {
             let (until, window) = self.culprit(&scope, hint)?;

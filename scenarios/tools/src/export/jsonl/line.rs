@@ -37,7 +37,7 @@ pub(super) struct Node {
     pub(super) site: String,
 }
 
-/// One event. Its [kind](Kind::fields) determines which optional fields it has.
+/// One event. Its kind determines which optional fields it has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct Line {
     /// The event's number, from 1.
