@@ -133,7 +133,13 @@ impl Lab for Catalog {
         let open = |keep| session::open(&name, scenario.clone(), seed, keep);
         let mut report = open(Keep::Digest).report();
         let lab = seedbed_lab::text::explore_command(&name, &[], seed.0, None);
-        why::explain(&mut report, &scenario, &|| open(Keep::Everything), &lab);
+        why::explain(
+            &mut report,
+            &scenario,
+            None,
+            &|| open(Keep::Everything),
+            &lab,
+        );
         check_expectations(run, &report)?;
         let wrapped = |columns| match &run.part {
             None => Ok(report.to_short_text(columns)),

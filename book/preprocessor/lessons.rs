@@ -95,6 +95,7 @@ pub(crate) fn rerun(arguments: &[&str]) -> Result<String, String> {
     why::explain(
         &mut report,
         changed.scenario(),
+        None,
         &|| open(&changed, Keep::Everything),
         &lab,
     );

@@ -47,7 +47,7 @@ pub(crate) fn variant(text: &str, assignments: &[&str]) -> Variant {
 pub(crate) fn explained(variant: &Variant) -> Report {
     let mut report = variant.open(Seed(1), Keep::Digest).report();
     let open = || variant.open(Seed(1), Keep::Everything);
-    why::explain_file(
+    why::explain(
         &mut report,
         variant.scenario(),
         Some(variant.text()),

@@ -5,8 +5,8 @@ use seedbed_sim::Span;
 /// A noun phrase for a valid duration.
 pub const EXPECTED: &str = "a duration, such as 10ms, 0.5s or 2m";
 
-/// The units in nanoseconds, as in the other durations of a scenario.
-const UNITS: [(&str, u64); 9] = [
+/// The units of all durations in a scenario, in nanoseconds.
+pub const UNITS: [(&str, u64); 9] = [
     ("ns", 1),
     ("us", 1_000),
     ("µs", 1_000),

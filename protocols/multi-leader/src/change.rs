@@ -6,7 +6,8 @@ use bytes::Bytes;
 use seedbed_sim::NodeId;
 
 use super::data::Data;
-use super::parts::{PartReader, push_number, push_part, push_vector};
+use super::parts::{PartReader, push_number, push_vector};
+use seedbed_codec::push_bytes;
 use seedbed_crdt::versioning::{Dot, VersionVector};
 
 /// The time at which a leader accepted a write, according to the leader's [`Clock`](super::Clock).
@@ -83,26 +84,26 @@ impl Change {
         push_number(self.leader.0.into(), &mut out);
         push_vector(&self.after, &mut out);
         push_stamp(self.stamp, &mut out);
-        push_part(&self.key, &mut out);
+        push_bytes(&self.key, &mut out);
         match &self.update {
             Update::Put(value) => {
                 push_number(PUT, &mut out);
-                push_part(value, &mut out);
+                push_bytes(value, &mut out);
             }
             Update::Delete(data) => {
                 push_number(DELETE, &mut out);
-                push_part(
+                push_bytes(
                     &data.as_ref().map(Data::encode).unwrap_or_default(),
                     &mut out,
                 );
             }
             Update::Data(data) => {
                 push_number(DATA, &mut out);
-                push_part(&data.encode(), &mut out);
+                push_bytes(&data.encode(), &mut out);
             }
             Update::Edits(edits) => {
                 push_number(EDITS, &mut out);
-                push_part(edits, &mut out);
+                push_bytes(edits, &mut out);
             }
         }
         out.into()

@@ -5,9 +5,10 @@ use seedbed_ordered::{SortSlice, SortedMap};
 use seedbed_sim::{NodeId, WallTime};
 
 use super::change::Stamp;
-use super::parts::{PartReader, push_number, push_part};
+use super::parts::{PartReader, push_number};
 use super::revisions::Leaf;
 use seedbed_base::kv::{Content, Operation};
+use seedbed_codec::push_bytes;
 use seedbed_crdt::crdt::{self, DataType, Encode, Origin, Update, Value};
 use seedbed_crdt::versioning::{ActorId, HybridTimestamp};
 
@@ -237,7 +238,7 @@ impl Data {
             state.clear();
             value.encode(&mut state);
             push_number(*kind as u64, &mut out);
-            push_part(&state, &mut out);
+            push_bytes(&state, &mut out);
         }
         out.into()
     }

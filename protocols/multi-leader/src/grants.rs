@@ -10,8 +10,9 @@ use seedbed_ordered::SortedMap;
 use seedbed_sim::{Disk, Halt, NodeId};
 
 use super::change::Change;
-use super::parts::{PartReader, push_number, push_part, push_vector};
+use super::parts::{PartReader, push_number, push_vector};
 use super::store::Store;
+use seedbed_codec::push_bytes;
 use seedbed_crdt::versioning::VersionVector;
 use seedbed_storage as storage;
 
@@ -63,7 +64,7 @@ impl Grants {
         disk: &mut dyn Disk,
     ) -> Result<(), Halt> {
         let mut value = Vec::new();
-        push_part(&grant.key, &mut value);
+        push_bytes(&grant.key, &mut value);
         push_vector(&grant.seen, &mut value);
         let row = storage::Change::Put(row_key(claim), value.into());
         store.write(disk, vec![row])?;

@@ -1,6 +1,5 @@
 //! The storage encoding of changes and records, as a sequence of length-prefixed parts.
 
-pub(super) use seedbed_codec::push_bytes as push_part;
 use seedbed_codec::{Reader, push_count};
 use seedbed_sim::NodeId;
 

@@ -18,12 +18,13 @@ use super::change::{Change, Stamp, Update, push_dot, push_stamp, read_stamp};
 use super::config::{Conflicts, HandlerRuns, Planted};
 use super::data::Data;
 use super::handler::Surroundings;
-use super::parts::{PartReader, push_number, push_part, push_vector};
+use super::parts::{PartReader, push_number, push_vector};
 use super::revisions;
 use super::settings::Settings;
 use super::texts::{Text, Texts};
 use super::transform::Shared;
 use seedbed_base::kv::Content;
+use seedbed_codec::push_bytes;
 use seedbed_crdt::versioning::{Dot, VersionVector};
 
 /// One value of a key, together with its origin.
@@ -509,7 +510,7 @@ fn has_seen(change: &Change, version: &Version, settings: &Settings) -> bool {
 fn push_optional(part: Option<&[u8]>, out: &mut Vec<u8>) {
     push_number(part.is_some().into(), out);
     if let Some(part) = part {
-        push_part(part, out);
+        push_bytes(part, out);
     }
 }
 

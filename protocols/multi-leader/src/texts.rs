@@ -16,9 +16,10 @@ use ropey::Rope;
 
 use self::versions::{push_versions, read_versions};
 use self::window::Window;
-use super::parts::{PartReader, push_number, push_part};
+use super::parts::{PartReader, push_number};
 use super::transform::Shared;
 use seedbed_base::kv::{CausalContext, Operation as Request};
+use seedbed_codec::push_bytes;
 use seedbed_crdt::crdt::sequence::{Document, InsertionOrder, Operation};
 use seedbed_crdt::merge::VersionGraph;
 use seedbed_crdt::ot::{Component, Side, TextOperation};
@@ -100,7 +101,7 @@ impl Text {
                     let mut encoded = Vec::new();
                     let edit = edit.expect("the difference fits the text");
                     edit.encode(&mut encoded);
-                    push_part(&encoded, &mut edits);
+                    push_bytes(&encoded, &mut edits);
                 }
             }
             Self::Versions(graph) => {

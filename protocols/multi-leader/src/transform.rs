@@ -37,11 +37,12 @@ use super::config::{Conflicts, Planted};
 use super::message::{Asked, Message};
 use super::neighbours::now;
 use super::node::{Cx, Handled};
-use super::parts::{PartReader, push_number, push_part, push_vector};
+use super::parts::{PartReader, push_number, push_vector};
 use super::replica::Replica;
 use super::settings::Settings;
 use super::store::{Patch, Receipt};
 use super::texts::{Text, Texts, intended};
+use seedbed_codec::push_bytes;
 use seedbed_crdt::ot::{
     Client, ClientMessage, CommittedOperation, Revision, Server, ServerMessage, TextOperation,
 };
@@ -181,11 +182,11 @@ impl Shared {
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         let mut client = Vec::new();
         self.client.encode(&mut client);
-        push_part(&client, out);
+        push_bytes(&client, out);
         push_vector(&self.applied, out);
         push_number(self.ordered.len() as u64, out);
         for committed in &self.ordered {
-            push_part(&encoded(committed), out);
+            push_bytes(&encoded(committed), out);
         }
     }
 

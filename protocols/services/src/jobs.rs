@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use seedbed_encoding::avro::{Compression, write_container};
-use seedbed_encoding::schema::{Language, infer_common};
+use seedbed_encoding::schema::{Language, infer};
 use seedbed_encoding::{Error, Format, Value};
 use seedbed_sim::{Halt, Span};
 
@@ -184,7 +184,7 @@ fn container(
     if let Some(typed) = avro.and_then(|it| it.definition(version).typed()) {
         return write_container(typed, values, Compression::Null);
     }
-    let file = infer_common(Language::Avro, values)?;
+    let file = infer(Language::Avro, values)?;
     let inferred = seedbed_encoding::Schema::parse(&file.path, &file.text)?;
     let typed = inferred.root(None)?;
     let values: Result<Vec<_>, _> = values

@@ -51,7 +51,7 @@
 //!
 //! # Invariants
 //!
-//! If the leader is elected, invariants 1 and 2 do not carry over a change of leader. [`election`]
+//! If the leader is elected, invariants 1 and 2 do not carry over a change of leader. [`voting`]
 //! describes the invariants that replace them.
 //!
 //! 1. The leader applies, acknowledges and ships only entries that are durable in its log, just as
@@ -159,7 +159,7 @@ pub use catching_up::{copies, retention};
 pub use clients::client::Client;
 pub use clients::routing;
 pub use clients::token_store::TokenStore;
-pub use elections::{handover, parking, voting as election};
+pub use elections::{handover, parking, voting};
 pub use node::Node;
 pub use reads::long_reads;
 pub use replica::Replica;

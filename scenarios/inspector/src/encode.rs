@@ -200,7 +200,7 @@ impl<'a> Encoder<'a> {
         };
         let (name, file) = match sample::schema(language).filter(|_| self.text == sample::RECORD) {
             Some((name, text)) => (name, SourceFile::new(name, text)),
-            None => ("inferred", schema::infer_common(language, examples)?),
+            None => ("inferred", schema::infer(language, examples)?),
         };
         let schema = Schema::parse(&file.path, &file.text)?;
         Ok(Dump {

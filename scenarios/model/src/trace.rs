@@ -6,7 +6,7 @@
 //! one [`TraceEvent`] at a time. The events form a causal graph, in which each event names the
 //! earlier event that caused it.
 
-use seedbed_sim::{DropReason, EventId, FaultId, Instant, NodeId, RequestId, Span};
+use seedbed_sim::{DropReason, EventId, FaultId, Instant, NodeId, ReplyKind, RequestId, Span};
 
 /// An event in a trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,7 +103,7 @@ pub enum What {
         /// The ID of the request.
         request: RequestId,
         /// The outcome of the request.
-        outcome: Ending,
+        outcome: ReplyKind,
     },
     /// The node recorded a note.
     Note,
@@ -130,17 +130,6 @@ pub enum What {
         /// The ID of the fault.
         fault: FaultId,
     },
-}
-
-/// The outcome of a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
-    /// The operation took effect.
-    Ok,
-    /// The operation definitely did not take effect.
-    Fail,
-    /// It is unknown whether the operation took effect.
-    Info,
 }
 
 impl TraceEvent {

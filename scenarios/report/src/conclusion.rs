@@ -9,7 +9,6 @@ use std::fmt;
 use seedbed_checkers::bounds::Subject;
 use seedbed_checkers::checkers::CheckId;
 use seedbed_checkers::checkers::dataflow::RECOVERY;
-use seedbed_checkers::checkers::isolation::{IsolationAnomaly, IsolationLevel};
 use seedbed_checkers::measures::Selection;
 use seedbed_sim::Span;
 use seedbed_text::words::{capital, grouped, plural};
@@ -126,17 +125,13 @@ impl Report {
         } else {
             format!("{} times", grouped(count))
         };
-        // The checker of isolation gives Adya's name first, as in `G2-item (write skew) in T0, T1`.
-        if let Some((name, rest)) = summary.split_once(" in T")
-            && id.plain_name().and_then(IsolationLevel::find).is_some()
-        {
-            let name = IsolationAnomaly::common_name(name);
+        if let Some(headline) = &violation.headline {
             let others = if count > 1 {
                 format!(", seen {times}")
             } else {
                 String::new()
             };
-            return text!("{name} in T{rest}, so {id} does not hold{others}");
+            return text!("{headline}, so {id} does not hold{others}");
         }
         // A check's terms are in parentheses, which would nest.
         let check = match id.plain_name() {

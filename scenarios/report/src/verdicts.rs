@@ -48,6 +48,8 @@ pub struct Violation {
     pub at: Instant,
     /// A one-line summary of the first violation.
     pub summary: Text,
+    /// The summary without technical terms, if it has any.
+    pub headline: Option<Text>,
     /// The narrative of the first violation, one line per element.
     pub story: Vec<Text>,
     /// The operations that prove the first violation, in order of invocation.
@@ -174,6 +176,7 @@ impl Violation {
             excuse,
             at: first.at,
             summary: first.summary,
+            headline: first.headline,
             story: first.story,
             witness: (operations.map(|&id| WitnessOperation::new(history, id))).collect(),
             witness_events: first.events,

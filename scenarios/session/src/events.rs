@@ -1,6 +1,6 @@
 //! Converts the world's trace records, and the details stored with them, into structured events.
 
-use seedbed_model::trace::{Ending, TraceEvent, What};
+use seedbed_model::trace::{TraceEvent, What};
 use seedbed_sim::{
     ChunkedVec, DropReason, EventId, FaultId, Instant, NodeId, Record, RecordKind, ReplyKind,
     RequestId, Span,
@@ -83,13 +83,13 @@ fn what(core: &Core, event: EventId, record: &Record) -> What {
 }
 
 /// Decodes the outcome of a reply, which its record stores in the `peer` field.
-fn outcome(peer: NodeId) -> Ending {
+fn outcome(peer: NodeId) -> ReplyKind {
     const OK: u32 = ReplyKind::Ok as u32;
     const FAIL: u32 = ReplyKind::Fail as u32;
     match peer.0 {
-        OK => Ending::Ok,
-        FAIL => Ending::Fail,
-        _ => Ending::Info,
+        OK => ReplyKind::Ok,
+        FAIL => ReplyKind::Fail,
+        _ => ReplyKind::Info,
     }
 }
 

@@ -4,6 +4,7 @@ use seedbed_base::inspect::{Inspect, StartStatus};
 use seedbed_base::replication::state;
 use seedbed_sim::NodeId;
 use seedbed_store::store::view::{inside, plain_key};
+use seedbed_text::text;
 use seedbed_view::view::{
     FactKind, FactView, MainPicture, ProtocolSection, SectionKind, StorageView, Window, bytes,
 };
@@ -75,9 +76,10 @@ fn start(start: &StartStatus) -> FactView {
     };
     FactView {
         label: "started".to_owned(),
-        text: format!(
+        text: text!(
             "in {}: read {records} records ({read}), replayed {} entries of the replicated log{torn}",
-            start.took, start.replayed
+            start.took,
+            start.replayed
         ),
         kind: FactKind::Recovery,
         rank: 5,

@@ -307,7 +307,7 @@ impl Session {
             asked
                 .iter()
                 .map(|(entry, subject)| {
-                    bounds::take_with(entry, subject, run, samples)
+                    bounds::take(entry, subject, run, samples)
                         .ok()
                         .filter(|_| self.plan.scenario.why_unmeasured(entry.name).is_none())
                 })

@@ -381,8 +381,8 @@ pub(super) fn bound_results(
             Direction::HigherIsBetter => worse_side.at_most = None,
             _ => worse_side.at_least = None,
         }
-        let is_better = || bounds::judge_with(&worse_side, run, samples).met == Some(true);
-        let fact = bounds::judge_with(bound, run, samples);
+        let is_better = || bounds::judge(&worse_side, run, samples).met == Some(true);
+        let fact = bounds::judge(bound, run, samples);
         match fact.met {
             None => BoundFinding::Unmeasured(fact.found),
             Some(true) => BoundFinding::Measured(fact.found, Fit::Within),

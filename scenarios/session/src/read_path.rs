@@ -85,7 +85,7 @@ impl ReadPath {
         }
         let fact = FactView {
             label: "read path".to_owned(),
-            text: self.describe(),
+            text: self.describe().into(),
             kind: FactKind::Other,
             rank: 0,
         };

@@ -2,8 +2,7 @@
 
 use seedbed_base::inspect::{Inspect, StorageStatus};
 use seedbed_checkers::bounds::{
-    DiskSeen, LagSeen, LogSeen, LsmSeen, ReplicaSeen, RunSeen, StartSeen, StorageSeen, Traffic,
-    TreeSeen,
+    DiskSeen, LogSeen, LsmSeen, ReplicaSeen, RunSeen, StartSeen, StorageSeen, Traffic, TreeSeen,
 };
 use seedbed_checkers::measures::Selection;
 use seedbed_report::BoundFinding;
@@ -79,11 +78,7 @@ pub(super) fn replicas_seen(plan: &Plan, core: &Core) -> Vec<ReplicaSeen> {
             restarts: u64::from(cluster.incarnation(id).0),
             sent_bytes: cluster.sent(id).bytes,
             reads: core.lifecycle.open.reads_by(id),
-            lag: lag.map(|lag| LagSeen {
-                entries: lag.entries,
-                bytes: lag.bytes,
-                time: lag.time,
-            }),
+            lag,
             disk: DiskSeen {
                 reads: disk_reads,
                 written_bytes,

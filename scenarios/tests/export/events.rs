@@ -1,8 +1,8 @@
 //! Checks that structured events agree with their text descriptions, and include the information
 //! that accompanies the records.
 
-use seedbed_model::trace::{Ending, TraceEvent, What};
-use seedbed_sim::{Instant, Span};
+use seedbed_model::trace::{TraceEvent, What};
+use seedbed_sim::{Instant, ReplyKind, Span};
 
 use super::{finished, finished_file};
 
@@ -84,7 +84,7 @@ fn findings_are_the_anomalies_and_what_the_final_checks_found() {
         matches!(
             event.what,
             What::Reply {
-                outcome: Ending::Ok,
+                outcome: ReplyKind::Ok,
                 ..
             }
         )

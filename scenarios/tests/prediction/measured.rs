@@ -5,11 +5,12 @@ use seedbed_sim::Span;
 use seedbed_tools::prediction::{Latency, LatencyFile};
 
 fn read(bytes: &[u8]) -> Latency {
-    Latency::from_file("w.txt", bytes).unwrap_or_else(|error| panic!("{error}"))
+    let file = LatencyFile::read("w.txt", bytes);
+    file.unwrap_or_else(|error| panic!("{error}")).latency
 }
 
 fn refused(text: &str) -> String {
-    let error = Latency::from_file("w.txt", text.as_bytes()).expect_err(text);
+    let error = LatencyFile::read("w.txt", text.as_bytes()).expect_err(text);
     error.to_string()
 }
 

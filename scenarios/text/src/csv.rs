@@ -6,6 +6,13 @@ use std::ops::Range;
 use crate::diagnostic::Problem;
 use crate::records::Framing;
 
+const STRAY_QUOTE: &str = "a quote inside an unquoted value";
+const OPEN_QUOTE: &str = "this quote is never closed";
+const TEXT_AFTER_QUOTE: &str = "text after a closing quote";
+
+/// The errors of a row whose quoting is malformed.
+pub const QUOTING_ERRORS: [&str; 3] = [STRAY_QUOTE, OPEN_QUOTE, TEXT_AFTER_QUOTE];
+
 /// The maximum number of fields in a row. A longer row is rejected without counting the rest.
 pub const FIELDS_MAX: usize = 1_000;
 
@@ -162,7 +169,7 @@ impl<'a> Cursor<'a> {
             }
             Dialect::Strict(_) => {
                 if let Some(at) = raw.find('"').map(|quote| begin + quote) {
-                    return Err(Problem::new(at..at + 1, "a quote inside an unquoted value")
+                    return Err(Problem::new(at..at + 1, STRAY_QUOTE)
                         .expected("quotes around the value, with each inner quote doubled"));
                 }
                 Cow::Borrowed(raw)
@@ -197,7 +204,7 @@ impl<'a> Cursor<'a> {
         let mut closing = begin + 1;
         loop {
             let Some(quote) = self.text[closing..].find('"') else {
-                let problem = Problem::new(begin..begin + 1, "this quote is never closed");
+                let problem = Problem::new(begin..begin + 1, OPEN_QUOTE);
                 return Err(problem.expected("a closing quote"));
             };
             closing += quote;
@@ -223,7 +230,7 @@ impl<'a> Cursor<'a> {
         {
             return Ok(());
         }
-        let problem = Problem::new(self.at..self.at + 1, "text after a closing quote");
+        let problem = Problem::new(self.at..self.at + 1, TEXT_AFTER_QUOTE);
         Err(problem.expected(format!("{} or the end of the line", self.separator.name())))
     }
 }

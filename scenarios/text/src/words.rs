@@ -29,7 +29,7 @@ fn inflected(noun: &str, is_singular: bool) -> String {
     match noun.strip_suffix('y') {
         _ if is_singular => noun.to_owned(),
         Some(stem) if !stem.ends_with(['a', 'e', 'o', 'u']) => format!("{stem}ies"),
-        _ if noun.ends_with("sh") || noun.ends_with("tch") => format!("{noun}es"),
+        _ if ["sh", "tch", "nch"].iter().any(|end| noun.ends_with(end)) => format!("{noun}es"),
         _ => format!("{noun}s"),
     }
 }

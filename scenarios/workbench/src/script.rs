@@ -5,7 +5,7 @@ use seedbed_sim::DiskError;
 use seedbed_storage::EngineError;
 use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 use seedbed_text::near::{alternatives, nearest};
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 
 use crate::load::in_sql;
 
@@ -78,7 +78,7 @@ impl Script {
                 None => kinds.push((kind, 1)),
             }
         }
-        let total = counted(kinds.iter().map(|it| it.1).sum(), "statement");
+        let total = plural(kinds.iter().map(|it| it.1).sum(), "statement");
         let list = Vec::from_iter(
             kinds
                 .iter()
@@ -171,7 +171,7 @@ pub fn diagnose(name: &str, text: &str, error: &Error) -> Box<Diagnostic> {
         }
     }
     if !others.is_empty() {
-        let count = counted(error.others.len() as u64, "later statement");
+        let count = plural(error.others.len() as u64, "later statement");
         let list = Vec::from_iter(
             others
                 .iter()

@@ -155,13 +155,12 @@ impl History {
             Err(error) => return Err(at(&error, place)),
         }
         let mut new = disk();
-        let salvaged =
-            match Store::salvage_tuned(&mut damaged.disk.clone(), &mut new, &opening.tuning) {
-                Ok(salvaged) => salvaged,
-                // None of the engine's files remain.
-                Err(StoreError::NoStore) => return Ok(tried),
-                Err(error) => return Err(at(&error, place)),
-            };
+        let salvaged = match Store::salvage(&mut damaged.disk.clone(), &mut new, &opening.tuning) {
+            Ok(salvaged) => salvaged,
+            // None of the engine's files remain.
+            Err(StoreError::NoStore) => return Ok(tried),
+            Err(error) => return Err(at(&error, place)),
+        };
         tried.salvaged = salvaged.rows;
         let left = rows_of(&mut new, &Opening::default()).map_err(|error| at(&error, place))?;
         if let Some(opened) = opened.filter(|rows| *rows != left) {

@@ -37,7 +37,13 @@ fn run(scenario: &Scenario, seed: u64, explains: bool) -> Report {
     let mut report = session.report();
     assert_no_panic(&report);
     if explains {
-        why::explain(&mut report, scenario, &|| open(Keep::Everything), "lab");
+        why::explain(
+            &mut report,
+            scenario,
+            None,
+            &|| open(Keep::Everything),
+            "lab",
+        );
     }
     for text in [report.to_short_text(100), report.to_detailed_text(100)] {
         assert!(text.starts_with(&report.conclusion().to_string()), "{text}");

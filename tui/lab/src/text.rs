@@ -66,11 +66,6 @@ pub(crate) fn fit_clauses(mut text: &str, columns: usize) -> String {
     fit(text, columns)
 }
 
-/// Formats a count with its noun, as in `1 anomaly` or `2 anomalies`.
-pub fn counted(count: usize, one: &str, many: &str) -> String {
-    format!("{count} {}", if count == 1 { one } else { many })
-}
-
 /// Builds a file name from the first few words of a text, joined by hyphens.
 pub fn file_stem(text: &str) -> String {
     let words: Vec<&str> = text

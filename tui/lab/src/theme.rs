@@ -9,6 +9,7 @@ use std::str::FromStr;
 
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
+use seedbed_text::words::counted;
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::{NodeState, OperationState};
 
@@ -228,12 +229,6 @@ pub(crate) fn operation_state(state: OperationState) -> (&'static str, &'static 
 pub fn verdict(anomalies: usize) -> (String, Tint) {
     match anomalies {
         0 => ("✓ no anomalies".to_owned(), Tint::Good),
-        _ => (
-            format!(
-                "! {}",
-                crate::text::counted(anomalies, "anomaly", "anomalies")
-            ),
-            Tint::Bad,
-        ),
+        _ => (format!("! {}", counted(anomalies, "anomaly")), Tint::Bad),
     }
 }

@@ -4,7 +4,7 @@ use anyhow::{anyhow, ensure};
 use clap::{Args, ValueEnum};
 use seedbed_sim::Seed;
 use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 use seedbed_text::wrap::wrap;
 use seedbed_tools::disks::{Fleet, Placement, Simulation};
 use serde_json::json;
@@ -148,10 +148,10 @@ fn text(
             );
         }
     }
-    let losses = counted(independent.years_with_loss, "year");
+    let losses = plural(independent.years_with_loss, "year");
     let mut sentences = format!(
         "Data is lost if every disk in one of {} is down at once. With independent failures, that happened in {losses} of {}. ",
-        counted(fleet.copysets().round() as u64, "set"),
+        plural(fleet.copysets().round() as u64, "set"),
         grouped(independent.years)
     );
     sentences += match independent.confirms(predicted) {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use seedbed_explain::search::shrink::{About, Shrunk};
 use seedbed_explain::search::{Finding, why};
+use seedbed_explain::sweep::hint_row;
 use seedbed_model::file::Scenario;
 use seedbed_report::run_command;
 use seedbed_session::{self as session, Keep, determinism};
@@ -96,8 +97,9 @@ impl Saved {
         }
         let Finding { scenario, seed, .. } = &self.finding;
         // The hint about options stays last.
+        let hint = hint_row();
         let (summary, more) =
-            summary.split_at(summary.rfind("more      ").unwrap_or(summary.len()));
+            (summary.strip_suffix(&hint)).map_or((summary, ""), |rows| (rows, &hint));
         let label = if self.shrunk.is_some() {
             "Shrunk"
         } else {
@@ -185,7 +187,7 @@ pub(super) fn example(
     let mut report = run.report();
     if is_repeatable {
         let open = || open(Keep::Everything);
-        why::explain_file(&mut report, scenario, text, &open, lab);
+        why::explain(&mut report, scenario, text, &open, lab);
     } else {
         report.cause = vec![UNEXPLAINED.into()];
     }

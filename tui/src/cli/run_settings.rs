@@ -76,7 +76,7 @@ impl Configured {
         if has_violation && finding::is_irregular(&self.file.scenario, seed) {
             report.cause = vec![finding::UNEXPLAINED.into()];
         } else {
-            why::explain_file(
+            why::explain(
                 &mut report,
                 &self.file.scenario,
                 Some(&self.file.text),

@@ -133,7 +133,7 @@ impl Advice {
     fn of_report(name: &str, text: &str, scenario: &Scenario, seed: Seed) -> Self {
         let open = |keep| session::open(name, scenario.clone(), seed, keep);
         let mut report = open(Keep::Digest).report();
-        why::explain_file(
+        why::explain(
             &mut report,
             scenario,
             Some(text),

@@ -202,15 +202,6 @@ impl Encode for Vec<Dot> {
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let count = reader.count(DOT_BYTES)?;
-        let mut dots = Self::with_capacity(count);
-        for _ in 0..count {
-            let dot = reader.dot()?;
-            if dots.last().is_some_and(|last| *last >= dot) {
-                return Err(DecodeError::OutOfOrder);
-            }
-            dots.push(dot);
-        }
-        Ok(dots)
+        super::context::read_dots(reader)
     }
 }

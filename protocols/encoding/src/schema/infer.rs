@@ -6,16 +6,11 @@ use super::{Language, SourceFile};
 use crate::error::{Error, Result};
 use crate::value::Value;
 
-/// Writes a Protobuf, Thrift or Avro schema for a record. Its top type is called `Root`.
+/// Writes a Protobuf, Thrift or Avro schema for all of `records`. Its top type is called `Root`.
 ///
 /// Fields are numbered in order, and all numbers have 64 bits. In Avro, a field is a union with
 /// null only if a record lacks it or has null there.
-pub fn infer(language: Language, value: &Value) -> Result<SourceFile> {
-    infer_common(language, std::slice::from_ref(value))
-}
-
-/// Writes one schema for all of `records`, as [`infer`] does for one.
-pub fn infer_common(language: Language, records: &[Value]) -> Result<SourceFile> {
+pub fn infer(language: Language, records: &[Value]) -> Result<SourceFile> {
     const EXPECTED: &str = "a record, from which a schema can be inferred";
     if let Some(other) = records.iter().find(|it| !matches!(it, Value::Record(_))) {
         return Err(other.mismatch(EXPECTED));

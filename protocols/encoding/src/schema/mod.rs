@@ -20,7 +20,7 @@ pub(crate) mod sources;
 
 use std::ops::{Range, RangeInclusive};
 
-pub use infer::{infer, infer_common, legalise_names};
+pub use infer::{infer, legalise_names};
 pub(crate) use sources::join;
 pub use sources::{Files, SourceFile, Sources};
 

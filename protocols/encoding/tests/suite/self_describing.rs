@@ -328,7 +328,7 @@ fn a_pickle_has_long_integers_and_escapes_as_python_reads_them() {
 fn no_inferred_schema_rounds_an_integer() {
     use seedbed_encoding::schema::{Language, infer};
     for language in [Language::Avro, Language::Protobuf, Language::Thrift] {
-        let inferred = |list: &str| infer(language, &value(&format!(r#"{{"m": {list}}}"#)));
+        let inferred = |list: &str| infer(language, &[value(&format!(r#"{{"m": {list}}}"#))]);
         assert!(inferred("[1.5, 9007199254740992]").is_ok());
         assert!(inferred("[1, 9007199254740993]").is_ok());
         let error = inferred("[1.5, 9007199254740993]").unwrap_err();

@@ -6,7 +6,8 @@
 use ropey::Rope;
 
 use crate::change::push_dot;
-use crate::parts::{PartReader, push_number, push_part};
+use crate::parts::{PartReader, push_number};
+use seedbed_codec::push_bytes;
 use seedbed_crdt::merge::{Version, VersionGraph};
 use seedbed_crdt::ot::TextOperation;
 use seedbed_crdt::versioning::{Dot, VersionVector};
@@ -30,9 +31,9 @@ pub(super) fn push_versions(graph: &VersionGraph<Rope>, known: &VersionVector, o
             Some(parent) if version.value.len_bytes() >= DIFFERENCE_BYTES_MIN => {
                 let mut part = vec![DIFFERENCE];
                 TextOperation::difference(parent, &version.value).encode(&mut part);
-                push_part(&part, out);
+                push_bytes(&part, out);
             }
-            _ => push_part(version.value.to_string().as_bytes(), out),
+            _ => push_bytes(version.value.to_string().as_bytes(), out),
         }
     }
 }

@@ -49,7 +49,7 @@ pub use dataflow::DATAFLOW_MEASURES;
 pub use direction::Direction;
 pub use samples::*;
 pub use seen::{
-    Apart, DiskSeen, LagSeen, LogSeen, LsmSeen, NeverBegun, ReplicaSeen, RunSeen, StartSeen,
+    Apart, DiskSeen, Lag, LogSeen, LsmSeen, NeverBegun, ReplicaSeen, RunSeen, StartSeen,
     StorageSeen, Traffic, TreeSeen,
 };
 
@@ -272,7 +272,7 @@ impl Bound {
         limits.any(|limit| !limit.is_multiple_of(self.unit().grain()))
     }
 
-    /// Returns a missed bound with one limit moved, so that it admits a value of [`take_with`].
+    /// Returns a missed bound with one limit moved, so that it admits a value of [`take`].
     #[must_use]
     pub fn widened(&self, rounded: u64) -> Self {
         let (mut bound, grain) = (self.clone(), self.unit().grain());
@@ -325,12 +325,7 @@ pub struct BoundFact {
 }
 
 /// Computes a bound's measure and checks it against the limits.
-pub fn judge(bound: &Bound, run: &RunSeen<'_>) -> BoundFact {
-    judge_with(bound, run, &Samples::default())
-}
-
-/// Like [`judge`], but also supports the measures that are computed from `samples`.
-pub fn judge_with(bound: &Bound, run: &RunSeen<'_>, samples: &Samples) -> BoundFact {
+pub fn judge(bound: &Bound, run: &RunSeen<'_>, samples: &Samples) -> BoundFact {
     if let Some(reason) = samples.why_unbounded(bound.measure) {
         return BoundFact {
             met: Some(bound.at_most.is_none()),
@@ -349,7 +344,12 @@ pub fn judge_with(bound: &Bound, run: &RunSeen<'_>, samples: &Samples) -> BoundF
             found: unit.exact_text(value),
         };
     };
-    let two = match take(entry, &Subject::Replica(other.clone()), run) {
+    let two = match take(
+        entry,
+        &Subject::Replica(other.clone()),
+        run,
+        &Samples::default(),
+    ) {
         Ok(number) => number,
         Err(why) => return unmeasured(why),
     };
@@ -369,11 +369,14 @@ fn unmeasured(found: String) -> BoundFact {
     BoundFact { met: None, found }
 }
 
-/// Like [`take`], but also supports the measures that are computed from `samples`.
+/// Computes a measure for a finished run.
 ///
 /// # Errors
 /// Returns a clause that explains why there is nothing to measure.
-pub fn take_with(
+///
+/// # Panics
+/// Panics if the measure does not apply to this kind of subject.
+pub fn take(
     entry: &MeasureEntry,
     subject: &Subject,
     run: &RunSeen<'_>,
@@ -382,18 +385,7 @@ pub fn take_with(
     take_exact(entry, subject, run, samples).map(|exact| entry.unit.round(exact))
 }
 
-/// Computes a measure for a finished run.
-///
-/// # Errors
-/// Returns a clause that explains why there is nothing to measure.
-///
-/// # Panics
-/// Panics if the measure does not apply to this kind of subject.
-pub fn take(entry: &MeasureEntry, subject: &Subject, run: &RunSeen<'_>) -> Result<u64, String> {
-    take_with(entry, subject, run, &Samples::default())
-}
-
-/// Like [`take_with`], but gives a ratio in millionths.
+/// Like [`take`], but gives a ratio in millionths.
 fn take_exact(
     entry: &MeasureEntry,
     subject: &Subject,

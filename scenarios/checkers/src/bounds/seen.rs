@@ -142,7 +142,7 @@ pub struct ReplicaSeen {
     /// The number of client reads that the replica served.
     pub reads: u64,
     /// The replica's maximum lag, or `None` if it is not a follower.
-    pub lag: Option<LagSeen>,
+    pub lag: Option<Lag>,
     /// The total size in bytes of all messages that the replica sent during the run, including
     /// responses to clients.
     pub sent_bytes: u64,
@@ -156,13 +156,27 @@ pub struct ReplicaSeen {
 
 /// A follower's replication lag.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LagSeen {
+pub struct Lag {
     /// The number of log entries that the follower was missing.
     pub entries: u64,
     /// The total size of the missing entries, in bytes.
     pub bytes: u64,
     /// The time for which the oldest missing entry had been in the log.
     pub time: Span,
+}
+
+impl Lag {
+    /// Returns the larger value of each measure. `None` represents a replica that was down.
+    pub fn worse(one: Option<Self>, other: Option<Self>) -> Option<Self> {
+        let (Some(one), Some(other)) = (one, other) else {
+            return one.or(other);
+        };
+        Some(Self {
+            entries: one.entries.max(other.entries),
+            bytes: one.bytes.max(other.bytes),
+            time: one.time.max(other.time),
+        })
+    }
 }
 
 /// Counters of a disk's activity.

@@ -5,6 +5,14 @@ use crate::history::History;
 use crate::history::sketch::{Sketch, write};
 use crate::measures;
 
+fn judge(bound: &Bound, run: &RunSeen<'_>) -> BoundFact {
+    super::judge(bound, run, &Samples::default())
+}
+
+fn take(entry: &MeasureEntry, subject: &Subject, run: &RunSeen<'_>) -> Result<u64, String> {
+    super::take(entry, subject, run, &Samples::default())
+}
+
 fn bound(measure: &'static str, subject: Subject) -> Bound {
     Bound {
         measure,

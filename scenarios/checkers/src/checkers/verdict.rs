@@ -51,6 +51,8 @@ pub struct Witness {
     pub at: Instant,
     /// A one-line summary of what a client saw and what it should have seen.
     pub summary: Text,
+    /// The summary without technical terms, if it has any.
+    pub headline: Option<Text>,
     /// An account of the violation, with one line per step and a final line that explains why it is
     /// not allowed.
     pub story: Vec<Text>,
@@ -128,6 +130,7 @@ impl Witness {
             operations,
             events,
             at,
+            headline: None,
             summary,
             story,
         }

@@ -315,6 +315,15 @@ impl Operation {
         }
     }
 
+    /// Returns the value that an acknowledged read or compare-and-set found.
+    pub(crate) fn observed(&self) -> Option<Option<&Value>> {
+        match &self.function {
+            Function::Read if self.is_ok() => Some(self.returned()),
+            Function::CompareAndSet { expected, .. } if self.is_ok() => Some(expected.as_ref()),
+            _ => None,
+        }
+    }
+
     /// Returns the time from the operation's intended start to its end, or `None` while it is open.
     pub fn latency(&self) -> Option<Span> {
         self.completed

@@ -36,12 +36,7 @@ pub struct Loss {
 /// Measures the loss in a closed history. Returns `None` if the replicas did not settle or if reads
 /// do not identify their writes. Takes O(operations + replicas × keys) time.
 pub fn loss(history: &History, state: &FinalState) -> Option<Loss> {
-    loss_with(history, state, &Losses::default())
-}
-
-/// Like [`loss`], but also counts the updates that were found to be lost during the run.
-pub(crate) fn loss_with(history: &History, state: &FinalState, earlier: &Losses) -> Option<Loss> {
-    lost_updates(history, state, earlier).map(|lost| Loss::of(history, &lost))
+    lost_updates(history, state, &Losses::default()).map(|lost| Loss::of(history, &lost))
 }
 
 impl Loss {
@@ -57,7 +52,7 @@ impl Loss {
     }
 }
 
-/// Returns the updates that [`loss_with`] counts as lost.
+/// Returns the updates that [`loss`] counts, and those that were found to be lost `earlier`.
 pub fn lost_updates(
     history: &History,
     state: &FinalState,

@@ -44,6 +44,6 @@ pub use percentiles::Percentiles;
 pub use searches::{WrongQuery, wrong_queries};
 pub use selection::Selection;
 pub use stale_reads::StaleReads;
-pub use staleness::{Behind, Staleness, StalenessSpread, each_read, staleness};
+pub use staleness::{Behind, Staleness, each_read, staleness};
 pub(crate) use staleness::{instant_of, staleness_of};
 pub use typing::{Typing, lost_words, typing};

@@ -1,12 +1,14 @@
 //! Percentiles of a list of measurements.
 
+use serde::{Deserialize, Serialize};
+
 /// The number of significant binary digits, which is enough for three decimal digits.
 const SIGNIFICANT_BITS: u32 = 11;
 
 /// The percentiles of some values, rounded up as by an HdrHistogram with three significant digits,
 /// but never above the maximum. All are zero if there are no values.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Percentiles {
     /// The median.
     pub p50: u64,

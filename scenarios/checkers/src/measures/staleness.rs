@@ -45,24 +45,10 @@ pub struct Staleness {
     /// The number of reads that were at least one version behind.
     pub stale: u64,
     /// The distribution of the number of versions by which reads were behind.
-    pub versions: StalenessSpread,
+    pub versions: Percentiles,
     /// The distribution of the time by which reads were out of date when they began, in
     /// microseconds, rounded up.
-    pub time_us: StalenessSpread,
-}
-
-/// The distribution of staleness over all measured reads, including fresh ones.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct StalenessSpread {
-    /// The median.
-    pub p50: u64,
-    /// The 90th percentile.
-    pub p90: u64,
-    /// The 99th percentile.
-    pub p99: u64,
-    /// The maximum.
-    pub max: u64,
+    pub time_us: Percentiles,
 }
 
 /// The staleness of a single read.
@@ -97,8 +83,8 @@ pub(crate) fn staleness_of(history: &History, selection: Selection<'_>) -> Optio
     Some(Staleness {
         reads: versions.len() as u64,
         stale: versions.iter().filter(|it| **it > 0).count() as u64,
-        versions: spread(&mut versions),
-        time_us: spread(&mut times_us),
+        versions: Percentiles::of(&mut versions),
+        time_us: Percentiles::of(&mut times_us),
     })
 }
 
@@ -349,18 +335,6 @@ impl FenwickTree {
             node &= node - 1;
         }
         self.count - before
-    }
-}
-
-/// Returns the distribution of `values`. No percentile is rounded up beyond the exact maximum.
-fn spread(values: &mut [u64]) -> StalenessSpread {
-    let rounded = Percentiles::of(values);
-    let max = values.last().copied().unwrap_or(0);
-    StalenessSpread {
-        p50: rounded.p50.min(max),
-        p90: rounded.p90.min(max),
-        p99: rounded.p99.min(max),
-        max,
     }
 }
 

@@ -71,5 +71,6 @@ pub use order::{Order, Ordered};
 pub use reader::Reader;
 pub use run::{Opener, Repeat, SeedResult, Settings, run};
 pub use seeds::{Seeds, Shard, Until};
+pub use short::hint_row;
 pub use statistics::{Rate, rate};
 pub use tally::{ExpectationRow, Shortest, SpreadRow, Summary, Tally, Totals, VerdictRow};

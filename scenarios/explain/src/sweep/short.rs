@@ -262,6 +262,10 @@ pub(super) fn render(summary: &Summary, remarks: &Remarks, program: &str) -> Str
             &(label("replay") + &with_settings(command, &remarks.settings)),
         );
     }
-    line(&mut out, &(label("more") + "add --details"));
-    out
+    out + &hint_row()
+}
+
+/// Returns the last row of a short summary.
+pub fn hint_row() -> String {
+    label("more") + "add --details\n"
 }

@@ -1,23 +1,13 @@
 //! Parses durations such as `5ms`, `1.5 s` and `3h`.
 
+use seedbed_base::short_duration::UNITS;
+
 /// The maximum duration in a scenario file, which is 30 days, in nanoseconds.
 pub(super) const DURATION_NANOS_MAX: u64 = 30 * 24 * 60 * 60 * 1_000_000_000;
 
 /// A description of the duration syntax, for error messages.
 pub(super) const DURATION_SHAPE: &str =
     "a duration such as \"5ms\", with one of the units ns, us, ms, s, m, h, d";
-
-const UNITS: &[(&str, u64)] = &[
-    ("ns", 1),
-    ("us", 1_000),
-    ("µs", 1_000),
-    ("μs", 1_000),
-    ("ms", 1_000_000),
-    ("s", 1_000_000_000),
-    ("m", 60_000_000_000),
-    ("h", 3_600_000_000_000),
-    ("d", 86_400_000_000_000),
-];
 
 /// Returns a regular expression that matches every duration, for the JSON Schema.
 pub(super) fn pattern() -> String {

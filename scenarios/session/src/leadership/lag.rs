@@ -1,7 +1,8 @@
 //! Tracks each replica's log position over time, for lag charts and lag summaries.
 
 use seedbed_base::inspect::Positions;
-use seedbed_sim::{ChunkedVec, Instant, Span};
+use seedbed_checkers::bounds::Lag;
+use seedbed_sim::{ChunkedVec, Instant};
 
 use super::lag_points::{Point, Points};
 
@@ -20,31 +21,6 @@ struct Tip {
 struct End {
     written: u64,
     bytes: u64,
-}
-
-/// The amount by which a replica lags.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Lag {
-    /// The number of entries that the replica lacks.
-    pub(crate) entries: u64,
-    /// The size of the missing entries, in bytes.
-    pub(crate) bytes: u64,
-    /// The time for which the oldest missing entry has been in the log.
-    pub(crate) time: Span,
-}
-
-impl Lag {
-    /// Returns the larger value of each measure. `None` represents a replica that was down.
-    pub(super) fn worse(one: Option<Self>, other: Option<Self>) -> Option<Self> {
-        let (Some(one), Some(other)) = (one, other) else {
-            return one.or(other);
-        };
-        Some(Self {
-            entries: one.entries.max(other.entries),
-            bytes: one.bytes.max(other.bytes),
-            time: one.time.max(other.time),
-        })
-    }
 }
 
 impl End {
@@ -331,6 +307,8 @@ impl LagLog {
 
 #[cfg(test)]
 mod tests {
+    use seedbed_sim::Span;
+
     use super::*;
 
     fn ms(millis: u64) -> Instant {

@@ -4,9 +4,8 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use seedbed_checkers::bounds::Lag;
 use seedbed_sim::Instant;
-
-use super::lag::Lag;
 
 const BLOCK_LEN: usize = 128;
 

@@ -4,9 +4,10 @@
 use std::sync::Arc;
 
 use seedbed_base::inspect::Positions;
+use seedbed_checkers::bounds::Lag;
 use seedbed_sim::{Instant, NodeId};
 
-use super::lag::{Lag, LagLog};
+use super::lag::LagLog;
 
 /// The positions of all replicas over time, grouped by component.
 #[derive(Clone, Debug)]

@@ -160,7 +160,7 @@ fn section_of(logs: &[ReplicaLog], parts_after: Option<u64>) -> SectionView {
     let parked = logs.iter().filter_map(|log| {
         Some(FactView {
             label: log.name.clone(),
-            text: parked_in_words(&log.status.parked)?,
+            text: parked_in_words(&log.status.parked)?.into(),
             kind: FactKind::Other,
             rank: 1,
         })

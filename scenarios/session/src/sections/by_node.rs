@@ -13,6 +13,7 @@ use seedbed_base::inspect::{Extent, Places, Section, State};
 use seedbed_checkers::history::{History, without_padding};
 use seedbed_checkers::measures::{Behind, StaleReads};
 use seedbed_sim::{NodeId, NodeState};
+use seedbed_text::text;
 use seedbed_text::words::plural;
 use seedbed_view::view::{
     BarsView, FactKind, FactView, PartKind, PartView, PlacesView, RowView, SectionView,
@@ -68,9 +69,11 @@ fn stale_reads(history: &History, known: Option<&StaleReads>) -> Option<SectionV
         let versions = plural(it.versions, "version");
         FactView {
             label: read.user.to_string(),
-            text: format!(
+            text: text!(
                 "read {} at {}: {versions} and {} behind",
-                read.key, read.invoked_at, it.time
+                read.key,
+                read.invoked_at,
+                it.time
             ),
             kind: FactKind::Other,
             rank: 1,
@@ -137,7 +140,7 @@ fn section_view(first: &Section, nodes: &[NodeSections]) -> SectionView {
         view.is_reported |= section.is_reported;
         view.facts.extend(section.facts.iter().map(|fact| FactView {
             label: node.name.clone(),
-            text: format!("{}: {}", fact.name, without_padding(&fact.value)),
+            text: text!("{}: {}", fact.name, without_padding(&fact.value)),
             kind: FactKind::Other,
             rank: 1,
         }));

@@ -119,7 +119,8 @@ fn chart(section: ProtocolSection) -> SectionView {
             text: Vec::from_iter(
                 cells.map(|(column, cell)| format!("{}: {}", column.title, cell.text)),
             )
-            .join("; "),
+            .join("; ")
+            .into(),
             kind: FactKind::Other,
             rank: 1,
         }

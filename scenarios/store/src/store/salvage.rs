@@ -25,15 +25,7 @@ impl Store<'_> {
     /// # Errors
     /// Returns [`StoreError::NoStore`] if `from` contains no trace of a store, and passes on any
     /// disk error.
-    pub fn salvage(from: &mut dyn Disk, into: &mut dyn Disk) -> Result<Salvaged, StoreError> {
-        Self::salvage_tuned(from, into, &EngineOptions::default())
-    }
-
-    /// Behaves like `salvage`, but reads the damaged store with the given options.
-    ///
-    /// # Errors
-    /// See [`salvage`](Self::salvage).
-    pub fn salvage_tuned(
+    pub fn salvage(
         from: &mut dyn Disk,
         into: &mut dyn Disk,
         options: &EngineOptions,

@@ -479,7 +479,7 @@ fn a_copy_has_all_rows_and_a_salvage_of_a_sound_store_too() {
         store.load(rows, |_| {}).unwrap();
         store.delete(b"k00007").unwrap();
         assert_eq!(store.copy_to(&mut copied).unwrap(), 1_999, "{engine}");
-        let kept = Store::salvage(&mut old, &mut salvaged).unwrap();
+        let kept = Store::salvage(&mut old, &mut salvaged, &Default::default()).unwrap();
         assert_eq!(
             (kept.rows, kept.losses.len()),
             (1_999, 0),
@@ -623,7 +623,7 @@ fn the_range_of_a_lost_block_includes_its_last_key() {
     let table = files.iter().find(|it| it.ends_with(".table")).unwrap();
     let file = old.open(table, OpenMode::OpenOrCreate).unwrap();
     old.write_at(file, 30, b"X").unwrap();
-    let kept = Store::salvage(&mut old, &mut disk()).unwrap();
+    let kept = Store::salvage(&mut old, &mut disk(), &Default::default()).unwrap();
     assert_eq!(kept.rows, 0);
     assert!(
         kept.losses[0]

@@ -52,6 +52,7 @@ pub fn picture_of_run(
         }
     };
     let witness = found.map(|finding| Witness {
+        headline: None,
         operations: finding.operations.clone(),
         events: Vec::new(),
         at: finding.at,

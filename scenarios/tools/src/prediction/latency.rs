@@ -5,10 +5,8 @@ use std::sync::Arc;
 
 use seedbed_model::file::{self, ScenarioErrors};
 use seedbed_sim::{Distribution, Shape, Span};
-use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::words::grouped;
 
-use super::LatencyFile;
 use super::cumulative::three_digits;
 
 /// The latencies of the model's four messages.
@@ -58,15 +56,6 @@ impl Latency {
                 Distribution::table(points.collect()).expect("latencies in order")
             }
         }
-    }
-
-    /// Reads a file of measured latencies as [`LatencyFile::read`] does, but discards the note on
-    /// how it was interpreted.
-    ///
-    /// # Errors
-    /// Returns the first error, with its location.
-    pub fn from_file(file: &str, bytes: &[u8]) -> Result<Self, Box<Diagnostic>> {
-        LatencyFile::read(file, bytes).map(|read| read.latency)
     }
 }
 

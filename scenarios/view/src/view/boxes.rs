@@ -7,6 +7,8 @@
 //!   cache      hit 93 of 100 reads                       facts
 //! ```
 
+use seedbed_text::Text;
+
 use serde::Serialize;
 
 /// Rows of boxes. They show either an engine's files, memtables and runs from newest to oldest, or
@@ -103,7 +105,7 @@ pub struct FactView {
     pub label: String,
     /// The text of the fact.
     #[serde(rename = "value")]
-    pub text: String,
+    pub text: Text,
     /// The subject, which decides where a panel shows the fact.
     #[serde(skip)]
     pub kind: FactKind,

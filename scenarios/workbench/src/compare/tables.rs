@@ -4,7 +4,7 @@ use seedbed_query::{Cost, Value};
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
 use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 use seedbed_text::wrap::wrap;
 use serde_json::json;
 
@@ -121,7 +121,7 @@ impl Comparison {
         let Some(first) = self.outcomes.first().map(|it| &it.measurements[index]) else {
             return String::new();
         };
-        let rows = counted(first.report.rows, "row");
+        let rows = plural(first.report.rows, "row");
         match (self.agrees_on(index), self.agreement, first.is_query) {
             (false, None, _) => "The designs gave DIFFERENT rows. LIMIT can cause this, unless \
                                  ORDER BY gives every row its own place."

@@ -9,7 +9,7 @@ use seedbed_sim::{Seed, stable_hash};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 
 use super::{Budget, Exercise, Source, Step, WIDTH, deep};
 use crate::compare::{Digest, scalars};
@@ -157,7 +157,7 @@ fn require_one_query(answer: &Script, language: Language) -> Result<(), Grade> {
         [_] => return Ok(()),
         all => format!(
             "The answer must be one query, but it has {}.",
-            counted(all.len() as u64, "statement")
+            plural(all.len() as u64, "statement")
         ),
     };
     Err(Grade::new(Status::Invalid, reason))
@@ -249,7 +249,7 @@ fn run_step<'a>(
         difference = (sent > limit).then(|| Difference {
             summary: format!(
                 "sends {} in its shuffle; the limit is {limit}",
-                counted(sent, "pair")
+                plural(sent, "pair")
             ),
             examples: render::job(&job, Language::Sql, WIDTH),
         });
@@ -298,7 +298,7 @@ fn difference(mut actual: Rows, mut expected: Rows) -> Option<Difference> {
         "returns the right number of rows, but with wrong values".to_owned()
     } else {
         let expected = seedbed_text::words::grouped(expected_count);
-        format!("returns {} instead of {expected}", counted(count, "row"))
+        format!("returns {} instead of {expected}", plural(count, "row"))
     };
     Some(Difference { summary, examples })
 }

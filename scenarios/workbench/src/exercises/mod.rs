@@ -26,7 +26,7 @@ mod grade;
 use std::fmt;
 
 use seedbed_query::{Cost, Language, Layout, Options};
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 use seedbed_view::view::bytes;
 
 pub use catalog::{CATALOG, MODEL_CATALOG};
@@ -335,7 +335,7 @@ impl Step {
         let budget = self.budget.map(|budget| format!("at most {budget}"));
         let pairs = self
             .pairs_max
-            .map(|it| format!("at most {} in the shuffle", counted(it, "pair")));
+            .map(|it| format!("at most {} in the shuffle", plural(it, "pair")));
         let requirements: Vec<String> = rows.into_iter().chain(budget).chain(pairs).collect();
         if requirements.is_empty() {
             self.title()
@@ -361,7 +361,7 @@ impl Measure {
     /// Formats an amount with its unit.
     fn amount(self, amount: u64) -> String {
         match self {
-            Self::Examined => counted(amount, "row"),
+            Self::Examined => plural(amount, "row"),
             Self::Read | Self::Written => bytes(amount),
         }
     }

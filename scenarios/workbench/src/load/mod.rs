@@ -37,7 +37,7 @@ use seedbed_text::csv::Dialect;
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::encoding::Decoder;
 use seedbed_text::near::quoted;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 
 pub use date::DateOrder;
 pub use dump::Dump;
@@ -135,7 +135,7 @@ impl Survey {
         let skips_empty_lines = matches!(targets[..], [Some((position, _))]
             if !table.columns[position].is_nullable || table.primary_key.contains(&position));
         if self.empty_lines() > 0 {
-            let lines = counted(self.empty_lines(), "empty line");
+            let lines = plural(self.empty_lines(), "empty line");
             notes.push(if skips_empty_lines {
                 format!("skipped {lines}")
             } else {
@@ -161,7 +161,7 @@ impl Survey {
             Err(LoadError::Database(error)) if has_rows => return Err(converter.blame(error)),
             other => other?,
         };
-        let rows = counted(report.rows, "row");
+        let rows = plural(report.rows, "row");
         let mut summary = format!("loaded {rows} into {}", in_sql(&table.name));
         if existing.is_none() {
             let define = |it: &Column| format!("{} {}", in_sql(&it.name), it.kind.name());
@@ -169,7 +169,7 @@ impl Survey {
             let columns: Vec<String> = visible.map(define).collect();
             summary += &format!(" ({})", columns.join(", "));
         } else if database.row_count(&table) > report.rows {
-            let all = counted(database.row_count(&table), "row");
+            let all = plural(database.row_count(&table), "row");
             summary += &format!(", which now has {all}");
         }
         Ok(Loaded {
@@ -237,7 +237,7 @@ impl Survey {
         let is_tbl = matches!(self.syntax, Syntax::Table(header) if matches!(header.dialect, Dialect::Strict(_)));
         if count != self.width() && (is_tbl || count != self.columns.len()) {
             let first = &columns.clone().next().expect("a row has a field").heading;
-            let message = format!("this row has {}", counted(self.width() as u64, "value"));
+            let message = format!("this row has {}", plural(self.width() as u64, "value"));
             let expected = format!("{count}, one for each column of {}", quoted(&table.name));
             let problem = Problem::new(first.span.clone(), message).expected(expected);
             return Err(first.locate(&self.file, problem));

@@ -3,7 +3,7 @@
 use seedbed_ordered::SortedSet;
 use seedbed_query::Type;
 use seedbed_text::near::quoted;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 
 use super::Decimal;
 use super::column::{Notation, is_numeric};
@@ -139,7 +139,7 @@ fn on_missing_values(columns: &[(&FileColumn, Type)]) -> Option<String> {
         let profile = &column.profile;
         if profile.missing > 0 && column.notation.has_markers(kind) {
             markers.extend(profile.markers.iter().map(|it| quoted(it)));
-            let count = counted(profile.missing, "value");
+            let count = plural(profile.missing, "value");
             counts.push(format!("{} ({count})", quoted(&column.name)));
         }
     }

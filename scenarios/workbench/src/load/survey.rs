@@ -1,10 +1,10 @@
 //! The first pass over a file, which checks its rows and describes its columns.
 
 use seedbed_query::Type;
-use seedbed_text::csv::{Dialect, Separator};
+use seedbed_text::csv::{Dialect, QUOTING_ERRORS, Separator};
 use seedbed_text::diagnostic::{Diagnostic, Problem};
 use seedbed_text::near::quoted;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 
 use super::column::{Notation, Profile, is_numeric};
 use super::date::{self, DateOrder};
@@ -89,7 +89,7 @@ impl Survey {
             // Many programs write tabs without any quoting. Every line must then be a whole row.
             Syntax::Table(mut header)
                 if header.dialect.separator() == Separator::Tab
-                    && error.message.contains("quote") =>
+                    && QUOTING_ERRORS.contains(&&*error.message) =>
             {
                 header.dialect = Dialect::PlainTabs;
                 Self::read(input, Syntax::Table(header), options).or(Err(error))
@@ -155,7 +155,7 @@ impl Survey {
         if empty_rows > 0 {
             survey.notes.push(format!(
                 "skipped {}, although an export can mean a row of NULLs by that",
-                counted(empty_rows, "empty row")
+                plural(empty_rows, "empty row")
             ));
         }
         survey
@@ -260,7 +260,7 @@ impl Survey {
     fn note_on_header(&mut self) {
         let unused = self.columns.iter().filter(|it| it.is_none()).count();
         if unused > 0 {
-            let columns = counted(unused as u64, "empty column");
+            let columns = plural(unused as u64, "empty column");
             self.notes
                 .push(format!("skipped {columns} without a heading"));
         }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use seedbed_query::{Database, Error, Report};
 use seedbed_text::diagnostic::Diagnostic;
 use seedbed_text::records::Framing;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 
 use super::reader::File;
 use super::{LoadError, Loaded, Source};
@@ -42,10 +42,10 @@ pub(super) fn located(file: File<'_>, error: LoadError) -> LoadError {
 }
 
 pub(super) fn loaded(database: &Database<'_>, report: Report) -> Result<Loaded, LoadError> {
-    let mut summary = format!("loaded {} into triples", counted(report.rows, "row"));
+    let mut summary = format!("loaded {} into triples", plural(report.rows, "row"));
     let all = database.row_count(database.catalog().table("triples")?);
     if all > report.rows {
-        summary += &format!(", which now has {}", counted(all, "row"));
+        summary += &format!(", which now has {}", plural(all, "row"));
     }
     Ok(Loaded {
         report,

@@ -3,7 +3,7 @@
 use seedbed_query::{Job, Language, Task, Value};
 use seedbed_text::layout::{Grid, fit};
 use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 use seedbed_text::wrap::wrap;
 use seedbed_view::draw::Picture;
 use seedbed_view::draw::flows::{self, Party};
@@ -66,15 +66,15 @@ pub fn job_picture(job: &Job, language: Language) -> Picture {
         party.lines.extend(keys.map(|it| {
             format!(
                 "{} with the key {}",
-                counted(it.1, "pair"),
+                plural(it.1, "pair"),
                 key(&it.0, language)
             )
         }));
         if task.keys.len() > KEYS_MAX {
-            let others = counted((task.keys.len() - listed) as u64, "other key");
+            let others = plural((task.keys.len() - listed) as u64, "other key");
             party.lines.push(format!(
                 "{} with {others}",
-                counted(task.keys[listed..].iter().map(|it| it.1).sum(), "pair")
+                plural(task.keys[listed..].iter().map(|it| it.1).sum(), "pair")
             ));
         }
         party.warning = task
@@ -83,7 +83,7 @@ pub fn job_picture(job: &Job, language: Language) -> Picture {
             .map(|first| match task.discarded.len() {
                 1 => format!(
                     "Failed after {}, and ran again from the start",
-                    counted(*first, unit)
+                    plural(*first, unit)
                 ),
                 times => format!("Failed {times} times, and ran again from the start"),
             });
@@ -93,13 +93,13 @@ pub fn job_picture(job: &Job, language: Language) -> Picture {
         let title = format!(
             "{} reads {}, emits {}",
             task.name,
-            counted(task.input, "row"),
-            counted(task.output, "pair")
+            plural(task.input, "row"),
+            plural(task.output, "pair")
         );
         let (mut party, sent) = (party(task, title, "pair"), sent.iter().sum());
         party.lines.extend(
             (sent < task.output)
-                .then(|| format!("Its combiner turns these into {}", counted(sent, "pair"))),
+                .then(|| format!("Its combiner turns these into {}", plural(sent, "pair"))),
         );
         party
     });
@@ -107,15 +107,15 @@ pub fn job_picture(job: &Job, language: Language) -> Picture {
         let title = format!(
             "{} gets {}, returns {}",
             task.name,
-            counted(task.input, "pair"),
-            counted(task.output, "row")
+            plural(task.input, "pair"),
+            plural(task.output, "row")
         );
         party(task, title, "row")
     });
     let title = format!(
         "MapReduce with {} and {}",
-        counted(job.mappers.len() as u64, "mapper"),
-        counted(job.reducers.len() as u64, "reducer")
+        plural(job.mappers.len() as u64, "mapper"),
+        plural(job.reducers.len() as u64, "reducer")
     );
     let headings = [
         "Map: each task has a part of the table",
@@ -136,7 +136,7 @@ fn shuffle(job: &Job) -> String {
     };
     let mut text = format!(
         "The mappers emit {}{combined} and the shuffle sends {}.",
-        counted(emitted, "pair"),
+        plural(emitted, "pair"),
         grouped(sent)
     );
     if let Some(busiest) = job

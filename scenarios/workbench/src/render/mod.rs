@@ -15,7 +15,7 @@ use std::ops::ControlFlow;
 use seedbed_query::{Cost, Language, Rows, Sink, Value};
 use seedbed_sim::Span;
 use seedbed_text::visible;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 
 pub use job::{job, job_picture};
 pub(crate) use plan::outline;
@@ -66,16 +66,16 @@ pub fn cell(value: &Value) -> String {
 pub fn cost(cost: &Cost) -> String {
     let mut text = format!(
         "{} examined, {} ({})",
-        counted(cost.rows_examined, "row"),
-        counted(cost.reads, "read"),
+        plural(cost.rows_examined, "row"),
+        plural(cost.reads, "read"),
         bytes(cost.read_bytes)
     );
     if cost.writes + cost.syncs > 0 {
         text += &format!(
             ", {} ({}), {}",
-            counted(cost.writes, "write"),
+            plural(cost.writes, "write"),
             bytes(cost.written_bytes),
-            counted(cost.syncs, "sync")
+            plural(cost.syncs, "sync")
         );
     }
     format!("{text}, {}", time(cost.time()))

@@ -13,7 +13,7 @@ use seedbed_query::{Cost, Region, RegionKind, Report, Step};
 use seedbed_text::layout::{GAP, Grid};
 use seedbed_text::visible;
 use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 use seedbed_text::wrap::wrap;
 use seedbed_view::view::bytes;
 use unicode_width::UnicodeWidthStr;
@@ -117,7 +117,7 @@ fn add_steps(step: &Step, branch: &str, trunk: &str, entries: &mut Vec<Entry>) {
     match step.runs {
         0 => details.push("never run".to_owned()),
         1 => {}
-        runs => details.push(format!("run {}", counted(runs, "time"))),
+        runs => details.push(format!("run {}", plural(runs, "time"))),
     }
     let below = if step.inputs.is_empty() { "  " } else { "│ " };
     entries.push(Entry {

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use seedbed_query::{Language, Report, Sink, Value};
 use seedbed_text::layout::Grid;
 use seedbed_text::visible;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 
 use super::{Format, csv, json};
 
@@ -92,7 +92,7 @@ impl<'a> ResultWriter<'a> {
     pub(super) fn end_rows(mut self) {
         if self.format == Format::Text {
             self.write_page();
-            self.buffer += &format!("({})\n", counted(self.row_count, "row"));
+            self.buffer += &format!("({})\n", plural(self.row_count, "row"));
         }
         let _ = (self.emit)(&self.buffer);
     }

@@ -1,5 +1,6 @@
 //! Builds a file's contents from its durable data and the changes that survive.
 
+use super::draw::byte_count;
 use super::state::{ChangeState, FileState, Fill};
 use crate::disk::chunks::Chunks;
 use crate::disk::inode::{Damage, Redo, RedoChange};
@@ -16,21 +17,12 @@ pub(super) fn file(content: &mut Chunks, redos: &[Redo], state: &FileState) {
         let kept = if redo.is_choice() {
             states.next().expect("a state for each open change")
         } else {
-            whole = ChangeState::whole(redo.byte_count());
+            whole = ChangeState::whole(byte_count(&redo.change));
             &whole
         };
         change(content, &redo.change, kept, state.fill);
     }
     assert!(states.next().is_none(), "a state of this file");
-}
-
-impl Redo {
-    pub(super) fn byte_count(&self) -> usize {
-        match &self.change {
-            RedoChange::Write { bytes, .. } => bytes.len(),
-            RedoChange::SetLen { .. } | RedoChange::Damage(_) => 0,
-        }
-    }
 }
 
 fn change(content: &mut Chunks, change: &RedoChange, kept: &ChangeState, fill: Fill) {

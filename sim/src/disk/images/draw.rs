@@ -83,7 +83,7 @@ pub(super) fn whole(change: &RedoChange) -> ChangeState {
     ChangeState::whole(byte_count(change))
 }
 
-fn byte_count(change: &RedoChange) -> usize {
+pub(super) fn byte_count(change: &RedoChange) -> usize {
     match change {
         RedoChange::Write { bytes, .. } => bytes.len(),
         RedoChange::SetLen { .. } | RedoChange::Damage(_) => 0,

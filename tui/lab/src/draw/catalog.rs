@@ -3,6 +3,7 @@
 
 use ratatui::layout::Rect;
 use seedbed_model::catalog::CATALOG;
+use seedbed_text::words::counted;
 
 use crate::actions::Action;
 use crate::canvas::{Canvas, Target};
@@ -54,7 +55,7 @@ fn draw_list(model: &Model, finished: &[String], frame: Rect, canvas: &mut Canva
         .iter()
         .flatten()
         .filter(|it| CATALOG.iter().any(|entry| entry.name == it.name));
-    let count = text::counted(count.count(), "scenario", "scenarios");
+    let count = counted(count.count(), "scenario");
     let title = match (catalog.typing, catalog.filter.is_empty()) {
         (true, _) => format!("{count} · search: {}_", catalog.filter),
         (false, false) => format!("{count} · search: {}", catalog.filter),

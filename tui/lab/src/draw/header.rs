@@ -1,6 +1,7 @@
 //! The three lines above the panels, which show the scenario, the state of the run, and the tabs.
 
 use ratatui::layout::Rect;
+use seedbed_text::words::counted;
 
 use crate::actions::{Action, TimeAction};
 use crate::canvas::Canvas;
@@ -43,7 +44,7 @@ fn draw_title(lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>) {
     match lab.branches.changes(lab.branches.current).len() {
         0 => canvas.button(&mut line, &[(&lab.card.title, Tint::Strong)], Action::Card),
         count => {
-            let changes = format!("{}: ", text::counted(count, "change", "changes"));
+            let changes = format!("{}: ", counted(count, "change"));
             let pieces = [
                 (&*changes, Tint::Doubtful),
                 (&*lab.branches.current().name, Tint::Strong),

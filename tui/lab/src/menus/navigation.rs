@@ -3,6 +3,7 @@
 
 use seedbed_explain::experiment::SavedAs;
 use seedbed_sim::{EventId, Instant, Span};
+use seedbed_text::words::counted;
 
 use super::{Item, MenuKind, matching, typed_span};
 use crate::layout;
@@ -159,10 +160,7 @@ pub(super) fn leave(lab: &Lab) -> Vec<Item> {
     let unsaved = lab.branches.unsaved();
     let mut leave = Item::new("Yes, leave", Command::Discard);
     if !unsaved.is_empty() {
-        leave = leave.note(format!(
-            "discards {}",
-            text::counted(unsaved.len(), "branch", "branches")
-        ));
+        leave = leave.note(format!("discards {}", counted(unsaved.len(), "branch")));
     }
     let mut items = vec![Item::new("No, stay", Command::Cancel), leave];
     for index in unsaved {

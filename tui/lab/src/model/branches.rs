@@ -6,10 +6,10 @@ use seedbed_explain::experiment::{Change, Variant};
 use seedbed_explain::lesson::Figures;
 use seedbed_model::file::model::Suggestion;
 use seedbed_report::{CheckCounts, Report};
+use seedbed_text::words::counted;
 
 use super::Moment;
 use super::lesson::EarlierAnswer;
-use crate::text;
 use crate::theme::{self, Tint};
 
 /// The original scenario and every branch derived from it.
@@ -118,7 +118,7 @@ impl Branch {
     /// Returns the status text and tint for a run of this branch with `count` incidents.
     pub(crate) fn verdict(&self, count: usize) -> (String, Tint) {
         let incidents = self.incidents_text(count);
-        let bounds = |count| text::counted(count, "bound", "bounds");
+        let bounds = |count| counted(count, "bound");
         let meets_bounds =
             self.bounds.held > 0 && self.bounds.violated + self.bounds.not_checked == 0;
         match (count, self.checks.not_checked) {
@@ -136,7 +136,7 @@ impl Branch {
             }
             (0, 0) => theme::verdict(0),
             (0, open) => {
-                let open = text::counted(open, "guarantee", "guarantees");
+                let open = counted(open, "guarantee");
                 (format!("? {incidents}, {open} not checked"), Tint::Doubtful)
             }
         }
@@ -146,8 +146,8 @@ impl Branch {
     pub(crate) fn incidents_text(&self, count: usize) -> String {
         match self.symptom {
             _ if count == 0 => "no anomalies".to_owned(),
-            Some(name) => text::counted(count, name, &format!("{name}s")),
-            None => text::counted(count, "anomaly", "anomalies"),
+            Some(name) => counted(count, name),
+            None => counted(count, "anomaly"),
         }
     }
 

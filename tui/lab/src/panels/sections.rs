@@ -8,6 +8,7 @@
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_ordered::SortSlice;
+use seedbed_text::words::counted;
 use seedbed_view::view::drawings::Drawing;
 use seedbed_view::view::{
     Columns, PlacesView, ProtocolSection, RowView, SectionKind, SectionView, TableCell, TableLines,
@@ -211,8 +212,8 @@ fn draw_cut(
             lines.extend(more);
         }
     } else {
-        let omitted = (omitted_rows > 0)
-            .then(|| format!("↑ {}", text::counted(omitted_rows, "more row", "more rows")));
+        let omitted =
+            (omitted_rows > 0).then(|| format!("↑ {}", counted(omitted_rows, "more row")));
         let mut footer = String::new();
         for part in omitted.iter().chain(&footnotes) {
             if text::width(&footer) + text::width(part) + 3 <= width {

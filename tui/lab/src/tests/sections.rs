@@ -34,7 +34,7 @@ fn row(name: &str, note: &str, parts: &[PartView]) -> RowView {
 fn fact(label: &str, text: &str) -> FactView {
     FactView {
         label: label.to_owned(),
-        text: text.to_owned(),
+        text: text.into(),
         kind: FactKind::Other,
         rank: 1,
     }

@@ -9,7 +9,7 @@ use crate::layout::{self, Size};
 fn fact(label: &'static str, rank: u8, text: &str) -> FactView {
     FactView {
         label: label.to_owned(),
-        text: text.to_owned(),
+        text: text.into(),
         kind: match label {
             "doing" if text.starts_with("no ") => FactKind::Idle,
             "doing" => FactKind::Busy,

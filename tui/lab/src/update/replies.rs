@@ -11,7 +11,6 @@ use super::{lists, overlays, time};
 use crate::model::{Branch, Command, Explanation, Lab, List, Model, Outcome, Overlay, Snapshot};
 use crate::pages::PageKind;
 use crate::panels::PanelId;
-use crate::text;
 use crate::theme::Tint;
 
 /// The result of an [`Effect`](super::Effect).
@@ -115,7 +114,10 @@ pub fn receive(model: &mut Model, reply: Reply) {
         }
         (Reply::Swept(sweep), Some(lab)) => lab.sweep = Some(sweep),
         (Reply::Found(panel, filter, matches), Some(lab)) => {
-            let count = text::counted(matches.len(), "line matches", "lines match");
+            let count = match matches.len() {
+                1 => "1 line matches".to_owned(),
+                count => format!("{count} lines match"),
+            };
             *lab.list_mut(panel) = List {
                 cursor: None,
                 filter,

@@ -70,7 +70,7 @@ pub(super) fn report(folder: &Folder<'_>, run: &Run, layout: ReportLayout) -> an
     let mut report = simulation.open(seed, Keep::Digest).report();
     let lab = command(folder, "lab", exercise, run.variant(), seed);
     let open = || simulation.open(seed, Keep::Everything);
-    why::explain(&mut report, simulation.scenario(), &open, &lab);
+    why::explain(&mut report, simulation.scenario(), None, &open, &lab);
     let width = layout.width.unwrap_or_else(output::width);
     let text = if layout.details {
         report.to_detailed_text(width)

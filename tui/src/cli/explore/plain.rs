@@ -19,6 +19,7 @@ use super::Desktop;
 use crate::cli::output::print;
 use seedbed_lab::host::Platform;
 use seedbed_lab::text;
+use seedbed_text::words::counted;
 use seedbed_view::view::ticks;
 
 /// The maximum number of operations to list. For a longer run, only faults, leaders and anomalies
@@ -203,7 +204,7 @@ fn print_timeline(
             Some(clause) => format!("No anomalies, but {clause}."),
             None => "No anomalies.".to_owned(),
         },
-        count @ ..=ANOMALIES_MAX => format!("{}.", text::counted(count, "anomaly", "anomalies")),
+        count @ ..=ANOMALIES_MAX => format!("{}.", counted(count, "anomaly")),
         count => format!("{count} anomalies, of which the first {ANOMALIES_MAX} are listed."),
     })?;
     say(&format!("Digest {:016x}.", run.digest()))

@@ -6,7 +6,7 @@ use anyhow::{Context, bail};
 use seedbed_query::sql::dump::Losses;
 use seedbed_query::{Database, Language, Report, Statement};
 use seedbed_sim::Seed;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 use seedbed_workbench::Script;
 use seedbed_workbench::load::{LoadError, load_rdf_xml, load_turtle};
 use seedbed_workbench::render::{self, Format, ResultWriter};
@@ -170,7 +170,7 @@ impl Runner<'_> {
         bar.finish_and_clear();
         let summary = format!(
             "loaded {} from {name}, as a dump of {}",
-            counted(restored.rows, "row"),
+            plural(restored.rows, "row"),
             dialect.name()
         );
         self.note(&summary);
@@ -217,8 +217,8 @@ impl Runner<'_> {
             let tables = (database.catalog().tables().count() - before) as u64;
             self.note(&format!(
                 "generated {} in {}",
-                counted(rows, "row"),
-                counted(tables, "table")
+                plural(rows, "row"),
+                plural(tables, "table")
             ));
         }
         Ok(())
@@ -283,7 +283,7 @@ impl Runner<'_> {
             self.note(&format!(
                 "note: put an apostrophe before {} that a spreadsheet could run as a formula; \
                  --raw leaves it out",
-                counted(protected_count, "value")
+                plural(protected_count, "value")
             ));
         }
         if self.detail == Detail::Plans {

@@ -22,7 +22,7 @@ pub(super) fn salvage(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()>
     let place = || into.display().to_string();
     let copy = NewStore::at(into).with_context(place)?;
     let mut new = FileDisk::open(copy.path()).with_context(place)?;
-    let Salvaged { rows, losses } = Store::salvage(&mut disk, &mut new)?;
+    let Salvaged { rows, losses } = Store::salvage(&mut disk, &mut new, &Default::default())?;
     drop(new);
     copy.publish(dir).with_context(place)?;
     let mut text = format!("kept {rows} rows\n");
@@ -51,7 +51,11 @@ pub(super) fn repair(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
     };
     let dir = dir.canonicalize()?;
     let (old, copy) = (damaged_path(&dir)?, NewStore::in_place_of(&dir)?);
-    let Salvaged { rows, losses } = Store::salvage(&mut disk, &mut FileDisk::open(copy.path())?)?;
+    let Salvaged { rows, losses } = Store::salvage(
+        &mut disk,
+        &mut FileDisk::open(copy.path())?,
+        &Default::default(),
+    )?;
     drop(disk);
     fs::rename(&dir, &old).context("can't move the damaged store; `salvage NEW` leaves it")?;
     copy.publish(&old)

@@ -108,7 +108,7 @@ pub(super) fn test(env: &Environment, mut arguments: Arguments) -> anyhow::Resul
         )
     };
     let lab = run_command(&report.program, "explore", &report.scenario, seed);
-    why::explain(&mut report, scenario, &open, &lab);
+    why::explain(&mut report, scenario, None, &open, &lab);
     let results = results_json(&report.to_json(), run.exit, Some(&path));
     let contents = Contents {
         scenario: &text,

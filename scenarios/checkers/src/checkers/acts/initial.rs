@@ -10,7 +10,7 @@
 use seedbed_ordered::SortedMap;
 
 use crate::checkers::{InitialState, NullRead, Question};
-use crate::history::{Function, History, KeyId, Operation, Value};
+use crate::history::{History, KeyId, Operation, Value};
 
 use super::gather::Updates;
 
@@ -34,7 +34,7 @@ impl<'a> InitialValues<'a> {
         let mut sights: Vec<(KeyId, InitialEvidence, Option<&Value>)> = history
             .operations()
             .filter_map(|operation| {
-                let value = observed_value(operation).filter(counts)?;
+                let value = operation.observed().filter(counts)?;
                 let key = history.key_id(operation.id);
                 let standing = standing(history, updates, operation, value)?;
                 Some((key, standing, value))
@@ -61,15 +61,6 @@ impl<'a> InitialValues<'a> {
 enum InitialEvidence {
     NeverWritten(crate::history::Place),
     NotYetWritten(crate::history::Place),
-}
-
-/// Returns the value that an acknowledged operation observed.
-fn observed_value(operation: &Operation) -> Option<Option<&Value>> {
-    match &operation.function {
-        Function::Read if operation.is_ok() => Some(operation.returned()),
-        Function::CompareAndSet { expected, .. } if operation.is_ok() => Some(expected.as_ref()),
-        _ => None,
-    }
 }
 
 fn standing(

@@ -250,30 +250,30 @@ impl IsolationAnomaly {
 
     /// Returns the name together with the common name, such as `G2-item (write skew)`.
     pub fn title(&self) -> String {
-        self.title_as(self.kind.texts()[1])
+        self.names(self.kind.texts()[1]).0
     }
 
-    /// Returns the common name in a [`title`](Self::title), such as `Write skew`, to begin a sentence.
-    pub fn common_name(title: &str) -> String {
-        let name = match title.split_once(" (") {
-            Some((name @ "long-fork", _)) => name,
-            Some((_, common)) => common.trim_end_matches(')'),
-            None => title,
-        };
-        let is_code = name.starts_with('G');
-        seedbed_text::words::capital(&name.replace('-', if is_code { "-" } else { " " }))
+    /// Returns the common name, such as `Write skew`, to begin a sentence.
+    pub fn common_name(&self) -> String {
+        self.names(self.kind.texts()[1]).1
     }
 
-    /// Like [`title`](Self::title), with another common name for the kind.
-    pub(super) fn title_as(&self, common: &str) -> String {
-        let ([plain, ..], name) = (self.kind.texts(), self.name());
-        if name == plain && !common.is_empty() {
-            format!("{name} ({})", self.special_name().unwrap_or(common))
-        } else if self.kind == AnomalyKind::GSingle && self.cycle.len() == 2 {
-            format!("{name} (stale read)")
+    /// Returns the title and the common name, given the `usual` common name of the kind.
+    pub(super) fn names(&self, usual: &'static str) -> (String, String) {
+        let name = self.name();
+        let common = if name == self.kind.name() && !usual.is_empty() {
+            Some(self.special_name().unwrap_or(usual))
         } else {
-            name
-        }
+            (self.kind == AnomalyKind::GSingle && self.cycle.len() == 2).then_some("stale read")
+        };
+        let spoken = match common {
+            Some(common) if self.kind != AnomalyKind::LongFork => common.replace('-', " "),
+            // One of Adya's codes keeps its hyphens.
+            _ if name.starts_with('G') => name.clone(),
+            _ => name.replace('-', " "),
+        };
+        let title = common.map_or_else(|| name.clone(), |common| format!("{name} ({common})"));
+        (title, seedbed_text::words::capital(&spoken))
     }
 
     /// Returns one sentence for each edge or read, followed by the reason why they are an anomaly.

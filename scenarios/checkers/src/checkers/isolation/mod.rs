@@ -128,13 +128,13 @@ fn witness(history: &History, anomaly: &IsolationAnomaly) -> Witness {
     let may_be_uncommitted = |edge: &Dependency| {
         edge.kind == DependencyKind::WriteRead && end(&edge.to) < end(&edge.from)
     };
-    let title =
+    let (title, common_name) =
         if anomaly.kind == AnomalyKind::GSingle && anomaly.cycle.iter().any(may_be_uncommitted) {
-            anomaly.title_as("dirty read or read skew")
+            anomaly.names("dirty read or read skew")
         } else {
-            anomaly.title()
+            (anomaly.title(), anomaly.common_name())
         };
-    let summary = text!("{title} in {}", names.join(", "));
+    let names = names.join(", ");
     let readers = anomaly.evidence().split_off(operations.len());
     operations.splice(0..0, readers);
     let mut by_start = operations.clone();
@@ -143,7 +143,10 @@ fn witness(history: &History, anomaly: &IsolationAnomaly) -> Witness {
     by_start.retain(|&id| history.accesses(id).is_some());
     let introductions = by_start.iter().map(|&id| introduce(history, id));
     let story = introductions.chain(anomaly.explain(&name)).collect();
-    Witness::new(history, operations, at, summary, story)
+    Witness {
+        headline: Some(text!("{common_name} in {names}")),
+        ..Witness::new(history, operations, at, text!("{title} in {names}"), story)
+    }
 }
 
 /// Returns the name of a transaction in explanations, such as `T3 (alice)`.

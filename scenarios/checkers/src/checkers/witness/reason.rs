@@ -187,7 +187,7 @@ impl Explanation<'_> {
         if let count @ 2.. = sibling_writes(history, culprit).len() {
             return Some(siblings_reason(count));
         }
-        let saw = sight(culprit)?;
+        let saw = culprit.observed()?;
         let past = SeenValue {
             question,
             order: self.order(),
@@ -214,7 +214,7 @@ fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<Text
         let operation = history.operation(id);
         let saw = match &operation.function {
             Function::Dequeue => operation.returned(),
-            _ => sight(operation).flatten(),
+            _ => operation.observed().flatten(),
         };
         let siblings = sibling_writes(history, operation);
         let siblings = siblings
@@ -296,15 +296,6 @@ fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<
     }
 }
 
-/// Returns the value that an operation observed, or `None` if it made no observation.
-fn sight(operation: &Operation) -> Option<Option<&Value>> {
-    match &operation.function {
-        Function::Read if operation.is_ok() => Some(operation.returned()),
-        Function::CompareAndSet { expected, .. } if operation.is_ok() => Some(expected.as_ref()),
-        _ => None,
-    }
-}
-
 /// Returns the updates, other than the culprit, that could have produced `value`. For an absent
 /// value, these are the deletes.
 fn sources(history: &History, culprit: &Operation, value: Option<&Value>) -> Vec<OperationId> {
@@ -353,7 +344,7 @@ impl SeenValue<'_> {
             .operations
             .iter()
             .filter(|&&id| history.key_id(id) == key);
-        let seen = of_key.filter_map(|&id| sight(history.operation(id)));
+        let seen = of_key.filter_map(|&id| history.operation(id).observed());
         let mut others = seen.filter(|value| *value != self.saw);
         others.find(|value| sources(history, self.culprit, *value).is_empty())
     }
@@ -418,13 +409,13 @@ impl SeenValue<'_> {
         let seen = self.others().into_iter().find(|&id| {
             let operation = history.operation(id);
             let before = self.precedes(id, self.culprit.id);
-            let newer = sight(operation).filter(|value| *value != self.saw);
+            let newer = operation.observed().filter(|value| *value != self.saw);
             let newer = newer.map(|value| sources(history, self.culprit, value));
             let newer = newer.filter(|sources| !sources.is_empty());
             before && newer.is_some_and(|ids| ids.iter().all(|&id| self.all_before(id)))
         })?;
         let operation = history.operation(seen);
-        let new = format.quote_or_nothing(sight(operation).flatten());
+        let new = format.quote_or_nothing(operation.observed().flatten());
         let (who, at) = (user(operation), ended(history, seen, format));
         Some(text!(
             "{}, as {who} saw at {at}, {}",
@@ -443,7 +434,7 @@ impl SeenValue<'_> {
         let is_rival = other.is_update()
             && self.culprit.is_update()
             && other.key == self.culprit.key
-            && sight(other) == Some(self.saw);
+            && other.observed() == Some(self.saw);
         is_rival.then(|| {
             text!(
                 "so did {}'s, and whichever came first changed the value",

@@ -74,7 +74,7 @@ mod writes;
 
 pub use counterfactuals::confirm;
 pub use minimal::minimise;
-pub use report::{causes, explain, explain_file};
+pub use report::{causes, explain};
 
 use seedbed_model::file::model::Scenario;
 use seedbed_session::Session;

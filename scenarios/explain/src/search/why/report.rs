@@ -53,18 +53,8 @@ pub fn causes(
 
 /// Adds the [`causes`] to a report, and the cures that its short text shows. Harm that leaves a check
 /// undecided is explained as the violation that it would be if the file expected the check to hold.
+/// With the `text` of the file, a cure also changes the places where that text overrides a setting.
 pub fn explain(
-    report: &mut Report,
-    scenario: &Scenario,
-    open: &dyn Fn() -> Session,
-    lab_command: &str,
-) {
-    explain_file(report, scenario, None, open, lab_command);
-}
-
-/// Like [`explain`], with the `text` of the scenario's file. A cure then also changes the places
-/// where that text overrides a setting.
-pub fn explain_file(
     report: &mut Report,
     scenario: &Scenario,
     text: Option<&str>,

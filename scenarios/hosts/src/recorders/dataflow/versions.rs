@@ -32,15 +32,13 @@ pub(super) fn section(samples: &Samples<'_>, state: &State<'_>) -> Option<Protoc
             plots.push(instances(name, &nodes, samples, state));
             let mut counts = SortedMap::new();
             for node in nodes {
-                let (_, name) = phase(&samples.current.nodes[node], has_versions);
-                *counts.entry(name).or_insert(0) += 1;
+                let gauges = &samples.current.nodes[node];
+                let is_version = has_versions && matches!(gauges.phase, Some(Phase::Ready(_)));
+                let (_, name) = phase(gauges, has_versions);
+                *counts.entry((name, is_version)).or_insert(0) += 1;
             }
-            let counts = counts.iter().map(|(name, count)| {
-                let on = if name.starts_with("version") {
-                    "on "
-                } else {
-                    ""
-                };
+            let counts = counts.iter().map(|((name, is_version), count)| {
+                let on = if *is_version { "on " } else { "" };
                 format!("{count} {on}{name}")
             });
             summary.push(format!("instances of {name}: {}", words::list(counts)));

@@ -47,6 +47,7 @@ fn judgement(settings: &Settings, check: &str, run: &FinishedRun<'_>) -> Judgeme
             let details = text[summary.len()..].trim_start_matches(['.', ' ']);
             let details = details.trim_start_matches('\n');
             let first = Box::new(Witness {
+                headline: None,
                 operations: Vec::new(),
                 events: Vec::new(),
                 at: run.question.at,

@@ -99,7 +99,7 @@ impl Facts {
     fn tell_of(&mut self, kind: FactKind, label: &'static str, rank: u8, text: String) {
         self.0.push(FactView {
             label: label.to_owned(),
-            text,
+            text: text.into(),
             kind,
             rank,
         });

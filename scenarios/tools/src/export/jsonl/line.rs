@@ -1,6 +1,6 @@
 //! The lines of a trace file. The writer and the reader share these types.
 
-use seedbed_model::trace::Ending;
+use seedbed_sim::ReplyKind;
 use serde::Serialize;
 
 /// The first line of a trace file.
@@ -145,12 +145,12 @@ pub(super) enum Outcome {
     Info,
 }
 
-impl From<Ending> for Outcome {
-    fn from(ending: Ending) -> Self {
-        match ending {
-            Ending::Ok => Self::Ok,
-            Ending::Fail => Self::Fail,
-            Ending::Info => Self::Info,
+impl From<ReplyKind> for Outcome {
+    fn from(kind: ReplyKind) -> Self {
+        match kind {
+            ReplyKind::Ok => Self::Ok,
+            ReplyKind::Fail => Self::Fail,
+            ReplyKind::Info => Self::Info,
         }
     }
 }

@@ -21,6 +21,7 @@ fn witness(history: &History, operations: &[OperationId]) -> Witness {
     let culprit = *operations.last().expect("a culprit");
     let at = history.operation(culprit).completed.as_ref();
     Witness {
+        headline: None,
         operations: operations.to_vec(),
         events: Vec::new(),
         at: at.expect("it ended").at,

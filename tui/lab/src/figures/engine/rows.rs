@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use seedbed_text::words::counted;
 use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
 use seedbed_view::view::marks::Sign;
 
@@ -187,7 +188,7 @@ fn legend(drawing: &EngineDrawing, folded: usize) -> String {
         .any(|it| it.value.is_none());
     let has = |kind| files().any(|part| part.kind == kind);
     let mut parts = Vec::new();
-    parts.extend((folded > 0).then(|| text::counted(folded, "more file", "more files")));
+    parts.extend((folded > 0).then(|| counted(folded, "more file")));
     parts.extend(has_tombstone.then(|| "† a tombstone: the key was deleted".to_owned()));
     parts.extend(has(PartKind::Index).then(|| "→2 points into segment 2".to_owned()));
     parts.extend(has(PartKind::Table).then(|| "▏ a new block".to_owned()));

@@ -3,12 +3,12 @@
 
 use std::ops::Range;
 
+use seedbed_text::words::counted;
 use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
 
 use super::rows::{draw_part, part_height};
 use super::{Focus, cell_text, rule, window};
 use crate::figures::canvas::{Canvas, Point, point, width};
-use crate::text;
 use crate::theme::{Ink, Tint};
 
 /// The first column inside the frame that a tree may use.
@@ -141,7 +141,7 @@ fn draw_tree(
     // A level needs a line for its pages and one for their links. The top levels are omitted first.
     let levels = (path.len() as i32).min((room + 1) / 2);
     let (top, leaf) = (path[path.len() - levels as usize], path[path.len() - 1]);
-    let mut label = format!("{label}: {}", text::counted(path.len(), "level", "levels"));
+    let mut label = format!("{label}: {}", counted(path.len(), "level"));
     if levels < path.len() as i32 {
         label += &format!(", of which the lowest {levels} are shown");
     }
@@ -200,7 +200,7 @@ fn tile<'a>(node: &Node<'a>, open: &Range<usize>, style: Style) -> Tile<'a> {
             let count = run.iter().map(|child| child.key_count).sum();
             let words = match style.detail {
                 Detail::Names => format!("[{count}]"),
-                _ => format!("[{}]", text::counted(count, "key", "keys")),
+                _ => format!("[{}]", counted(count, "key")),
             };
             Tile::new(None, vec![vec![(words, None)]], Vec::new())
         });

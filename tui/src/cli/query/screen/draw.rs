@@ -8,7 +8,7 @@ use ratatui::style::Modifier;
 use ratatui::text::{Line, Span};
 use seedbed_query::Language;
 use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 use seedbed_view::view::bytes;
 use unicode_segmentation::UnicodeSegmentation;
 
@@ -54,7 +54,7 @@ pub(super) fn screen(model: &Model) -> Buffer {
 
 fn draw_header(model: &Model, area: Rect, canvas: &mut Canvas<'_>) {
     let schema = &model.schema;
-    let tables = counted(schema.tables.len() as u64, "table");
+    let tables = plural(schema.tables.len() as u64, "table");
     let size = format!("  {tables}, {} on disk", bytes(schema.stored_bytes));
     let pieces = [
         ("seedbed query".to_owned(), Tint::Accent),

@@ -6,7 +6,7 @@ use seedbed_query::catalog::{Index, IndexKind, Table};
 use seedbed_query::{Footprint, RegionKind, Report, Step};
 use seedbed_text::visible;
 use seedbed_text::words::grouped;
-use seedbed_text::words::plural as counted;
+use seedbed_text::words::plural;
 use seedbed_view::view::bytes;
 use seedbed_workbench::render;
 
@@ -263,7 +263,7 @@ impl<'a> Page<'a> {
             } else {
                 ""
             };
-            let (rows, layout, engine) = (counted(*rows, "row"), table.layout, table.engine);
+            let (rows, layout, engine) = (plural(*rows, "row"), table.layout, table.engine);
             let facts = format!("  {kind}{rows} ({layout}, {engine})");
             self.line(&[(&table.name, Tint::Accent), (&facts, Tint::Dim)]);
             let columns = table
@@ -362,7 +362,7 @@ fn pages_read(footprint: &Footprint) -> String {
         _ => "page",
     };
     let read = footprint.touched.iter().filter(|&&it| it).count();
-    let all = counted(footprint.touched.len() as u64, unit);
+    let all = plural(footprint.touched.len() as u64, unit);
     format!("{} of {all}", grouped(read as u64))
 }
 

@@ -6,7 +6,6 @@
 mod story;
 
 use bytes::Bytes;
-use seedbed_checkers::checkers::isolation::IsolationAnomaly;
 use seedbed_model::cluster::recorder::StoryScope;
 use seedbed_ordered::SortedSet;
 use seedbed_sim::{NodeId, Span};
@@ -148,7 +147,7 @@ fn choose<'a>(
 fn harm(incident: &IncidentView, state: &State<'_>) -> String {
     match (incident.kind, state.anomaly) {
         (IncidentKind::IsolationAnomaly, Some(anomaly)) => {
-            let name = IsolationAnomaly::common_name(&anomaly.title());
+            let name = anomaly.common_name();
             // A code such as G1c keeps its capital.
             if name.starts_with('G') {
                 name

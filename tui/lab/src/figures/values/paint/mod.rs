@@ -4,6 +4,7 @@ mod bands;
 mod lines;
 
 use seedbed_sim::Instant;
+use seedbed_text::words::counted;
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::values::{PeriodKind, Request, When};
 
@@ -130,7 +131,7 @@ impl<'a> Painter<'a, '_> {
         }
         let mut end = self.canvas.width;
         if let omitted @ 1.. = self.layout.rows.omitted {
-            let words = format!("► {} hidden", text::counted(omitted, "lane", "lanes"));
+            let words = format!("► {} hidden", counted(omitted, "lane"));
             end -= width(&words);
             self.canvas.text(point(end, y), &words, Tint::Dim);
         }
