@@ -177,7 +177,8 @@ fn only_the_history_has_the_padding_of_generated_values() {
     for shown in [
         format!("{:?}", run.view(window(2_000))),
         draw::svg(&run, draw::Frame::Telling, seedbed_view::draw::Theme::Light).expect("a picture"),
-        draw::timeline::of_run(&run, "", None, seedbed_view::draw::Theme::Light)
+        draw::timeline::picture_of_run(&run, "", None)
+            .map(|picture| picture.svg(seedbed_view::draw::Theme::Light))
             .expect("a picture"),
     ] {
         assert!(

@@ -4,4 +4,5 @@ mod crdt;
 mod merge;
 mod ot;
 mod sequence;
+mod stability;
 mod versioning;

@@ -65,11 +65,6 @@ impl Step {
         }
     }
 
-    /// Returns whether this step would prevent a write or a change if the handler had just read `record`.
-    pub fn forbids(&self, record: &Value) -> bool {
-        self.forbids_after(Some(record))
-    }
-
     /// Like [`forbids`](Self::forbids), for a read that may also have found nothing.
     pub fn forbids_after(&self, record: Option<&Value>) -> bool {
         let holds = |it: &Condition| it.test(record, record.is_some()) == Some(true);

@@ -91,15 +91,6 @@ pub enum Format {
 }
 
 impl Format {
-    /// Returns the format's name on the command line.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Native => "native",
-            Self::Jepsen => "jepsen",
-            Self::Porcupine => "porcupine",
-        }
-    }
-
     const fn dialect(self) -> Dialect {
         match self {
             Self::Jepsen => Dialect::Edn,

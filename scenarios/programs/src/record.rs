@@ -146,18 +146,8 @@ impl Record {
         self.program.as_ref()
     }
 
-    /// Gives an input to the node at `from`, and returns its new position and its output.
-    pub fn step(&self, from: Position, input: Input) -> (Position, Arc<Output>) {
-        let (to, output, _) = self.step_with_remarks(from, input);
-        (to, output)
-    }
-
-    /// Works like [`step`](Self::step), and also returns the remarks about the step.
-    pub fn step_with_remarks(
-        &self,
-        from: Position,
-        input: Input,
-    ) -> (Position, Arc<Output>, Vec<Remark>) {
+    /// Gives an input to the node at `from`, and returns its new position, its output and the remarks.
+    pub fn step(&self, from: Position, input: Input) -> (Position, Arc<Output>, Vec<Remark>) {
         let to = from.after(&input);
         if let Some(step) = self.tree().step_to(to) {
             return (to, Arc::clone(&step.output), step.remarks.clone());

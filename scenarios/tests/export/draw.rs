@@ -427,13 +427,17 @@ fn what_people_write_into_files_can_not_break_the_picture() {
 #[test]
 fn timelines_of_runs_show_the_culprit_and_the_faults() {
     let session = finished("ddia/5-3", 1);
-    let text = timeline::of_run(&session, "ddia/5-3", None, Theme::Auto).expect("a picture");
+    let text = timeline::picture_of_run(&session, "ddia/5-3", None)
+        .expect("a picture")
+        .svg(Theme::Auto);
     let document = Document::parse(&text).expect("XML");
     stays_inside(&document);
     assert_eq!(of_class(&document, "culprit").count(), 1);
     assert!(of_class(&document, "badge").count() >= 2);
     let session = finished("lag/crash-catch-up", 1);
-    let text = timeline::of_run(&session, "crash", None, Theme::Dark).expect("a picture");
+    let text = timeline::picture_of_run(&session, "crash", None)
+        .expect("a picture")
+        .svg(Theme::Dark);
     let document = Document::parse(&text).expect("XML");
     stays_inside(&document);
     assert!(
@@ -442,7 +446,7 @@ fn timelines_of_runs_show_the_culprit_and_the_faults() {
             .any(|text| text.starts_with("Faults: crash"))
     );
     let found = session.findings().len();
-    let error = timeline::of_run(&session, "crash", Some(found + 1), Theme::Dark);
+    let error = timeline::picture_of_run(&session, "crash", Some(found + 1)).map(drop);
     let wanted = found + 1;
     assert_eq!(error, Err(DrawError::NoSuchAnomaly { wanted, found }));
 }

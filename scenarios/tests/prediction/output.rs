@@ -81,14 +81,18 @@ fn pictures_are_well_formed_whatever_is_drawn() {
         latencies(LNKD_DISK, LNKD_SSD),
         300,
     );
-    assert!(few.to_svg(Theme::Auto).contains("95 % confidence"));
+    assert!(
+        few.to_picture()
+            .svg(Theme::Auto)
+            .contains("95 % confidence")
+    );
     for report in [
         few,
         of_disks(Quorums::One(quorum(3, 2, 2))),
         of_disks(all(1)),
         of_disks(all(6)),
     ] {
-        let svg = report.to_svg(Theme::Auto);
+        let svg = report.to_picture().svg(Theme::Auto);
         let document = roxmltree::Document::parse(&svg).expect("XML");
         assert!(document.descendants().any(|it| it.has_tag_name("path")));
     }

@@ -54,10 +54,6 @@ impl<T> SortedSet<T> {
         Some(self.0.pop_first()?.0)
     }
 
-    pub fn pop_last(&mut self) -> Option<T> {
-        Some(self.0.pop_last()?.0)
-    }
-
     pub fn retain(&mut self, mut keep: impl FnMut(&T) -> bool) {
         self.0.retain(|element, ()| keep(element));
     }
@@ -95,17 +91,6 @@ impl<T: Ord> SortedSet<T> {
         T: Borrow<Q>,
     {
         Range(self.0.range(range).0)
-    }
-
-    pub fn split_off<Q: Ord + ?Sized>(&mut self, element: &Q) -> Self
-    where
-        T: Borrow<Q>,
-    {
-        Self(self.0.split_off(element))
-    }
-
-    pub fn append(&mut self, other: &mut Self) {
-        self.0.append(&mut other.0);
     }
 
     pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> + Clone {

@@ -162,8 +162,7 @@ fn add_sorted(dots: &mut Vec<Dot>, new: &[Dot]) {
     }
 }
 
-/// Reads a list of dots in ascending order.
-pub(super) fn read_dots(reader: &mut Reader<'_>) -> Result<Vec<Dot>, DecodeError> {
+fn read_dots(reader: &mut Reader<'_>) -> Result<Vec<Dot>, DecodeError> {
     let count = reader.count(DOT_BYTES)?;
     let mut dots: Vec<Dot> = Vec::with_capacity(count);
     for _ in 0..count {

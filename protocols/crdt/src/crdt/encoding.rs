@@ -188,10 +188,6 @@ impl Reader<'_> {
         self.depth -= 1;
         Ok(fields)
     }
-
-    pub(super) fn array<const N: usize>(&mut self) -> Result<[u8; N], DecodeError> {
-        Ok(self.fields.array()?)
-    }
 }
 
 pub(super) fn push_dot(dot: Dot, out: &mut Vec<u8>) {

@@ -34,9 +34,7 @@
 //! | operations | the update | not lose, duplicate or reorder messages, unless another layer masks this | the value |
 //! | deltas | the update | eventually deliver every delta, or a whole state | the value and its causal context |
 //!
-//! All types in this module merge states and deltas ([`Mergeable`]). [`OperationCounter`] and
-//! [`OperationSet`] show what an operation-based design saves, and [`CausalBroadcast`] provides the
-//! delivery guarantees that it needs.
+//! All types in this module merge states and deltas ([`Mergeable`]).
 //!
 //! Riak sends states, Akka sends states and deltas, and Automerge sends operations.
 //!
@@ -69,8 +67,7 @@
 //! [dot](crate::versioning::Dot) and track the dots that it has seen. An element is known to have
 //! been removed if it is absent although its dot has been seen. See `dot_store.rs` for details.
 //!
-//! A tombstone can be discarded once all replicas have seen the remove. [`Stability`] detects when
-//! that is the case.
+//! A tombstone can be discarded once all replicas have seen the remove, which is then *stable*.
 //!
 //! # Invariants
 //!
@@ -92,13 +89,10 @@ mod dots;
 mod encoding;
 mod map;
 mod mergeable;
-mod operation_based;
-mod operations;
 mod register;
 mod remove_wins_set;
 pub mod sequence;
 mod simple_sets;
-mod stability;
 
 mod tombstone_set;
 mod union;
@@ -112,12 +106,9 @@ pub use counter::{GrowOnlyCounter, UpDownCounter};
 pub use encoding::{DecodeError, Encode};
 pub use map::{Fields, Map, NESTING_MAX};
 pub use mergeable::Mergeable;
-pub use operation_based::{OperationCounter, OperationSet, SetOperation};
-pub use operations::{CausalBroadcast, Operation};
 pub use register::{LastWriterWinsRegister, MultiValueRegister};
 pub use remove_wins_set::RemoveWinsSet;
 pub use simple_sets::{GrowOnlySet, TwoPhaseSet};
-pub use stability::Stability;
 pub use tombstone_set::TombstoneSet;
 pub use update::{Update, UpdateError};
 pub use value::{DataType, Origin, TypeMismatch, Value};

@@ -59,7 +59,7 @@ impl RemoveWinsSet {
         removed.count()
     }
 
-    /// Discards the tombstones of [`stable`](super::Stability) removes. A remove is stable once
+    /// Discards the tombstones of `stable` removes. A remove is stable once
     /// none of the adds that it must override can still arrive. If `stable` includes a remove too
     /// early, a late add restores the element.
     ///

@@ -83,7 +83,7 @@ impl TombstoneSet {
         self.context.vector()
     }
 
-    /// Discards the tombstones whose removal is [`stable`](super::Stability). All states sent
+    /// Discards the tombstones whose removal is `stable`. All states sent
     /// earlier must already have arrived, because they may contain an add without its tombstone.
     pub fn collect(&mut self, stable: &VersionVector) {
         let is_stable = |removal: &Option<Dot>| removal.is_some_and(|dot| stable.contains(dot));

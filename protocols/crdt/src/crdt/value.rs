@@ -244,7 +244,7 @@ impl Value {
     }
 
     /// Returns the updates that the replica has seen, up to the first gap in each other replica's
-    /// sequence. [`Stability`](super::Stability) needs this information. Returns `None` for types
+    /// sequence. It shows which removes are stable. Returns `None` for types
     /// without tombstones, which do not need to track stability.
     pub fn known(&self) -> Option<&VersionVector> {
         match self {

@@ -46,9 +46,9 @@
 //! - If only one side changed a value, that side's value is used unchanged. Merging a descendant is
 //!   therefore a fast-forward.
 //! - A replica that has a version also has all of its ancestors.
-//! - [Collecting](Replica::collect) versions does not affect later merges. Collection needs to know
+//! - [Collecting](VersionGraph::collect) versions does not affect later merges. Collection needs to know
 //!   which versions the other replicas have, so an unresponsive replica blocks it until that
-//!   replica is [forgotten](Replica::forget). Continuous editing also blocks it, because no version
+//!   replica is forgotten. Continuous editing also blocks it, because no version
 //!   then descends from all earlier versions.
 //!
 //! # What real systems do
@@ -91,12 +91,10 @@
 //! With a text of several pages, the same replicas merge cleanly.
 
 mod graph;
-mod replica;
 
 mod text;
 mod value;
 
 pub use graph::{Baseline, Version, VersionGraph};
-pub use replica::{NoCommonHistoryError, Replica, Update};
 pub use text::TextConflict;
 pub use value::{Counter, MapConflict, Merged, ThreeWayMerge};

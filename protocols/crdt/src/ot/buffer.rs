@@ -20,11 +20,6 @@ struct Run {
 }
 
 impl Buffer {
-    pub(super) fn size_bytes(&self) -> usize {
-        let sizes = self.runs.iter().map(|run| run.operation.size_bytes());
-        sizes.sum()
-    }
-
     /// Appends an edit.
     pub(super) fn push(&mut self, operation: TextOperation) {
         let mut last = Run {

@@ -99,18 +99,6 @@ impl Client {
         self.in_flight.is_none()
     }
 
-    /// Returns the size in bytes of the client's state, which consists of the text and the pending
-    /// operations. The local and confirmed texts share storage for their common parts, so those
-    /// parts are counted only once.
-    pub fn size_bytes(&self) -> usize {
-        let in_flight = self.in_flight.as_ref();
-        let early = self.early.values().map(CommittedOperation::size_bytes);
-        self.text.len_bytes()
-            + in_flight.map_or(0, |operation| operation.size_bytes())
-            + self.buffer.size_bytes()
-            + early.sum::<usize>()
-    }
-
     /// Applies an edit to the text, and returns the message to send, if any.
     ///
     /// # Errors

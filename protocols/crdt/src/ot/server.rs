@@ -10,7 +10,7 @@ use super::{
     ClientMessage, CommittedOperation, OutOfRangeError, Revision, ServerMessage, Side,
     TextOperation,
 };
-use crate::versioning::{ActorId, Dot, VersionVector};
+use crate::versioning::{Dot, VersionVector};
 
 /// A server that holds the text and the sequence of operations that produced it.
 ///
@@ -110,13 +110,6 @@ impl Server {
         self.history.iter()
     }
 
-    /// Returns the size in bytes of the server's state, which consists of the text, the history and
-    /// one counter per client.
-    pub fn size_bytes(&self) -> usize {
-        let history = self.history.iter().map(CommittedOperation::size_bytes);
-        self.text.len_bytes() + history.sum::<usize>() + self.applied.size_bytes()
-    }
-
     /// Handles a message from a client.
     ///
     /// # Errors
@@ -177,12 +170,6 @@ impl Server {
         if self.history.len() > self.history_len_max {
             self.history.pop_front();
         }
-    }
-
-    /// Discards the state kept for a client. The client must never send another message, not even a
-    /// duplicate.
-    pub fn forget(&mut self, client: ActorId) {
-        self.applied.set(client, 0);
     }
 
     /// Returns the operations after `revision`, or `None` if some are no longer in the history.

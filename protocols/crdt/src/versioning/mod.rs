@@ -66,14 +66,10 @@
 //!   order of the messages. Only [values without a dot](DottedVersions::put_anonymous) can depend
 //!   on the order.
 //! - Decoding accepts exactly the bytes that encoding produces.
-//!
-//! [`HistoryGraph`] records which version replaced which. It is used only for display, and no
-//! decision depends on it.
 
 mod dotted;
 mod encoded;
 mod encoding;
-mod history_graph;
 mod hybrid;
 mod lamport;
 mod prune;
@@ -84,7 +80,6 @@ mod vector;
 pub use dotted::{Dot, DottedVersions};
 pub use encoded::EncodedVersions;
 pub use encoding::DecodeError;
-pub use history_graph::{HistoryGraph, VersionId};
 pub use hybrid::{ClockAheadError, HybridClock, HybridTimestamp};
 pub use lamport::{LamportClock, LamportTimestamp};
 pub use prune::{PruneLimits, UpdateTimes};

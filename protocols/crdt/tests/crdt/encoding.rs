@@ -7,8 +7,7 @@ use seedbed_test_size as size;
 use super::execution::{Execution, executions};
 use super::{A, B, at, bytes};
 use seedbed_crdt::crdt::{
-    CausalBroadcast, DecodeError, Encode, LastWriterWinsRegister, Map, NESTING_MAX, OperationSet,
-    Update, UpdateError, Value,
+    DecodeError, Encode, LastWriterWinsRegister, Map, NESTING_MAX, Update, UpdateError, Value,
 };
 
 fn encoded(value: &impl Encode) -> Vec<u8> {
@@ -90,22 +89,6 @@ proptest! {
         for tag in 0..12 {
             check_garbage::<Value>(&[&[tag], &bytes[..]].concat())?;
         }
-    }
-
-    #[test]
-    fn operations_and_their_states_round_trip(
-        adds in prop::collection::vec((0..3_usize, any::<bool>()), 1..10),
-        change in 1_u8..,
-    ) {
-        let (mut broadcast, mut set) = (CausalBroadcast::default(), OperationSet::default());
-        for (element, is_add) in adds {
-            let element = bytes(["a", "bc", "def"][element]);
-            let payload = if is_add { set.add(&element) } else { set.remove(&element) };
-            let operation = broadcast.send(A, payload);
-            set.apply(&operation);
-            check(&operation, change)?;
-        }
-        check(&set, change)?;
     }
 }
 

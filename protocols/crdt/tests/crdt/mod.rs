@@ -9,7 +9,6 @@
 //! - `anomalies`: short examples of each type's surprising behaviour.
 //! - `tombstones`: the cost of tombstones, their removal once stable, and the effect of removing
 //!   them too early.
-//! - `operations`: operation-based replication and its requirements.
 //! - `encoding`: round trips and invalid input.
 
 mod anomalies;
@@ -17,7 +16,6 @@ mod encoding;
 mod execution;
 mod laws;
 mod model;
-mod operations;
 mod tombstones;
 
 use bytes::Bytes;

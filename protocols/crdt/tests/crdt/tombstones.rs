@@ -6,8 +6,9 @@ use seedbed_test_size as size;
 
 use super::execution::{Execution, REPLICAS, Step, steps};
 use super::{A, B, bytes};
+use crate::stability::Stability;
 use seedbed_crdt::crdt::{
-    AddWinsSet, DataType, Encode, Mergeable, RemoveWinsSet, Stability, TombstoneSet, Value,
+    AddWinsSet, DataType, Encode, Mergeable, RemoveWinsSet, TombstoneSet, Value,
 };
 use seedbed_crdt::versioning::{ActorId, VersionVector};
 

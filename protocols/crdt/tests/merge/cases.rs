@@ -4,9 +4,8 @@ use bytes::Bytes;
 use imbl::OrdMap;
 use ropey::Rope;
 
-use seedbed_crdt::merge::{
-    Counter, MapConflict, NoCommonHistoryError, Replica, TextConflict, ThreeWayMerge,
-};
+use super::replica::{NoCommonHistoryError, Replica};
+use seedbed_crdt::merge::{Counter, MapConflict, TextConflict, ThreeWayMerge};
 use seedbed_crdt::ot::TextEdit;
 use seedbed_crdt::versioning::ActorId;
 

@@ -9,7 +9,8 @@ use proptest::sample::Index;
 use ropey::Rope;
 use seedbed_test_size as size;
 
-use seedbed_crdt::merge::{Counter, Replica, ThreeWayMerge, Update};
+use super::replica::{Replica, Update};
+use seedbed_crdt::merge::{Counter, ThreeWayMerge};
 use seedbed_crdt::ot::TextEdit;
 use seedbed_crdt::versioning::ActorId;
 

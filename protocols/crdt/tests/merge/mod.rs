@@ -1,5 +1,6 @@
 //! Tests of the guarantees and limitations of three-way merging.
 //!
+//! - `replica`: a replica that edits a value and exchanges versions.
 //! - `laws`: checks that each type's merge is symmetric and preserves changes made by only one
 //!   side.
 //! - `graph`: checks latest common ancestors against explicit sets of ancestors.
@@ -13,3 +14,4 @@ mod convergence;
 mod graph;
 mod laws;
 mod limits;
+mod replica;

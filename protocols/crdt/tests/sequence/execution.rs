@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::{ActorId, Document, InsertionOrder, Operation};
-use seedbed_crdt::crdt::Stability;
+use crate::stability::Stability;
 
 pub(super) const REPLICAS: usize = 4;
 

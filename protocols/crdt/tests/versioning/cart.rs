@@ -1,9 +1,7 @@
-//! Two clients share a shopping cart on one replica, as in figures 5-13 and 5-14 of "Designing
+//! Two clients share a shopping cart on one replica, as in figure 5-13 of "Designing
 //! Data-Intensive Applications".
 
-use seedbed_crdt::versioning::{
-    ActorId, Dot, DottedVersions, HistoryGraph, VersionId, VersionVector,
-};
+use seedbed_crdt::versioning::{ActorId, Dot, DottedVersions, VersionVector};
 
 const REPLICA: ActorId = ActorId(1);
 
@@ -11,12 +9,7 @@ const REPLICA: ActorId = ActorId(1);
 #[derive(Default)]
 struct Shop {
     cart: DottedVersions<&'static str>,
-    history: HistoryGraph,
-    /// The versions in the graph, in order of their counters, which start at 1.
-    versions: Vec<VersionId>,
     contexts: [VersionVector; 2],
-    /// The siblings that each client received in its last response.
-    seen: [Vec<VersionId>; 2],
 }
 
 impl Shop {
@@ -24,8 +17,6 @@ impl Shop {
     /// oldest first.
     fn put(&mut self, client: usize, items: &'static str) -> Vec<(u64, &'static str)> {
         self.cart.put(&self.contexts[client], items, REPLICA);
-        self.versions
-            .push(self.history.add(items, &self.seen[client]));
         self.contexts[client] = self.cart.context();
         let mut stored: Vec<(u64, &str)> = self
             .cart
@@ -33,8 +24,6 @@ impl Shop {
             .map(|(dot, items)| (counter(dot), *items))
             .collect();
         stored.sort_unstable();
-        let version = |(counter, _): &(u64, &str)| self.versions[*counter as usize - 1];
-        self.seen[client] = stored.iter().map(version).collect();
         stored
     }
 }
@@ -63,21 +52,6 @@ fn the_cart_keeps_what_its_writers_did_not_know() {
         shop.put(first, "milk, flour, eggs, bacon"),
         [(4, "eggs, milk, ham"), (5, "milk, flour, eggs, bacon")]
     );
-
-    let heads: Vec<&str> = shop
-        .history
-        .heads()
-        .into_iter()
-        .map(|head| shop.history.label(head))
-        .collect();
-    assert_eq!(heads, ["eggs, milk, ham", "milk, flour, eggs, bacon"]);
-    let expected = "  1 eggs
-  2 milk
-* 3 eggs, milk, ham (replaced 1, 2)
-  4 milk, flour (replaced 2)
-* 5 milk, flour, eggs, bacon (replaced 1, 4)
-";
-    assert_eq!(shop.history.to_string(), expected);
 }
 
 #[test]

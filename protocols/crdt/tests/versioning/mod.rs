@@ -10,13 +10,11 @@
 //! - `siblings`: tests comparing sets, choosing one sibling, and reconciling siblings.
 //! - `encoding`: tests round trips and invalid encodings.
 //! - `clocks`: tests Lamport clocks and hybrid logical clocks.
-//! - `graph`: tests the version graph.
 
 mod cart;
 mod clocks;
 mod encoding;
 mod exactness;
 mod execution;
-mod graph;
 mod laws;
 mod siblings;

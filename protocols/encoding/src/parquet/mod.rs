@@ -79,11 +79,6 @@ pub struct File {
     pub footer: Vec<String>,
 }
 
-/// Reads a file, and says what each byte means.
-pub fn explain(bytes: &[u8]) -> (Result<File>, Annotations) {
-    Input::explain(bytes, read)
-}
-
 /// Works like [`explain`], but holds only one row group at a time. `each` gets every row, and returns
 /// whether to continue. The result is the [footer](File::footer).
 pub fn explain_rows(

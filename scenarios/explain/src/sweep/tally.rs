@@ -434,11 +434,6 @@ impl Tally {
         self.spreads.values()
     }
 
-    /// Returns the total number of lines and the number of failing lines.
-    pub fn counts(&self) -> (u64, u64) {
-        (self.runs, self.failing)
-    }
-
     /// Summarises the results so far.
     pub fn summary(&self) -> Summary {
         let header = &self.header;

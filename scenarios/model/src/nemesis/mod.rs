@@ -35,7 +35,7 @@ use std::ops::RangeInclusive;
 
 use seedbed_sim::{Distribution, Fault, NodeId, Seed, Span, Stream};
 
-pub use kinds::{Kind, all as all_kinds, find as find_kind};
+pub use kinds::{Kind, all as all_kinds};
 
 use crate::file::FAULTS_MAX;
 use crate::file::model::{Scenario, TimedFault};

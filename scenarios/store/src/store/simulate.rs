@@ -20,8 +20,8 @@ use serde_json::{Value, json};
 pub use seedbed_storage::lsm::policy::{Levelled, Pattern, Policy, SimulationOptions, Tiered};
 
 use super::SCHEMA;
+use seedbed_view::draw::Picture;
 use seedbed_view::draw::charts::{Charts, Panel};
-use seedbed_view::draw::{Picture, Theme};
 
 /// The width of a text chart, in columns.
 const COLUMNS: usize = 60;
@@ -165,11 +165,6 @@ impl Comparison {
         })
     }
 
-    /// Draws the comparison as charts in an SVG document.
-    pub fn to_svg(&self, theme: Theme) -> String {
-        self.to_picture().svg(theme)
-    }
-
     /// Draws the comparison as charts in a [`Picture`].
     pub fn to_picture(&self) -> Picture {
         let panels = MEASURES.iter().map(|(title, of)| Panel {
@@ -307,7 +302,7 @@ mod tests {
         let runs = text.split("\nruns a read searches, 0 to ").nth(1).unwrap();
         let never = runs.lines().find(|line| line.contains("never")).unwrap();
         assert!(never.ends_with('█') && !never.contains("█ "), "{never}");
-        let svg = comparison.to_svg(Theme::Dark);
+        let svg = comparison.to_picture().svg(seedbed_view::draw::Theme::Dark);
         let document = roxmltree::Document::parse(&svg).unwrap();
         let lines = document
             .descendants()

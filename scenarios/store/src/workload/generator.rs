@@ -106,11 +106,6 @@ impl Generator {
         })
     }
 
-    /// Returns the current number of keys.
-    pub fn key_count(&self) -> u64 {
-        self.keys
-    }
-
     /// Returns the key and value for a key number, for use in loading the initial data.
     pub fn row(&mut self, number: u64) -> (Bytes, Bytes) {
         (self.key(number), self.value())

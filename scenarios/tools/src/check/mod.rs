@@ -36,7 +36,7 @@ use seedbed_text::diagnostic::{Diagnostic, Origin, Problem};
 pub use answer::{Answer, Rung, Verdict};
 pub use faults::history_lines;
 pub use judges::{Judge, all as judges};
-pub use picture::{picture, to_picture};
+pub use picture::to_picture;
 pub use transactions::TransactionAnswer;
 
 /// The version of the answer's JSON format.

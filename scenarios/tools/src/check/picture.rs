@@ -1,14 +1,9 @@
 //! Draws a checked history as a picture.
 
+use seedbed_view::draw::Picture;
 use seedbed_view::draw::timeline::{FaultMark, Moment, Timeline};
-use seedbed_view::draw::{Picture, Theme};
 
 use super::{Answer, Case, Verdict};
-
-/// Returns [`to_picture`] as an SVG document.
-pub fn picture(case: &Case<'_>, answer: &Answer, theme: Theme) -> String {
-    to_picture(case, answer).svg(theme)
-}
 
 /// Draws the history's timeline. It shows the witness of the strongest violated guarantee, or the
 /// start of the history if none is violated.

@@ -64,11 +64,6 @@ impl Answer {
         text
     }
 
-    /// Returns the verdict as the outcome of a report.
-    pub fn conclusion(&self) -> Conclusion {
-        conclude(&self.rows()).0
-    }
-
     fn rows(&self) -> Vec<Row> {
         let row = |(rung, support): (&Rung, &Support)| Row {
             finding: rung

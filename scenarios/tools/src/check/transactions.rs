@@ -12,16 +12,15 @@ use seedbed_checkers::checkers::{Budget, Order};
 use seedbed_checkers::history::{OperationId, Value};
 use seedbed_import::ImportedTransactions;
 use seedbed_ordered::SortSlice;
-use seedbed_report::Conclusion;
 use seedbed_text::Text;
 use seedbed_text::words::counted;
-use seedbed_view::draw::{Picture, Theme};
+use seedbed_view::draw::Picture;
 use serde::Serialize;
 
 use crate::draw::cycle::{self, CycleNode};
 
 use super::coverage::Outcomes;
-use super::text::{Row, conclude, headline, outcome, short_text, tell};
+use super::text::{Row, headline, outcome, short_text, tell};
 use super::{LADDER, Rung, SCHEMA, Verdict};
 
 const REPEATABLE_READ_NOTE: &str = "`repeatable-read` is Adya's level. PostgreSQL's REPEATABLE READ is `snapshot-isolation`, which holds.";
@@ -179,11 +178,6 @@ impl<'a> TransactionAnswer<'a> {
         short_text(&self.rows(), &self.heading(), &[])
     }
 
-    /// Like [`Answer::conclusion`](super::Answer::conclusion).
-    pub fn conclusion(&self) -> Conclusion {
-        conclude(&self.rows()).0
-    }
-
     fn rows(&self) -> Vec<Row> {
         let row = |rung: Rung, anomaly: Option<&IsolationAnomaly>| Row {
             finding: anomaly.map_or(String::new(), |it| it.common_name()),
@@ -245,11 +239,6 @@ impl<'a> TransactionAnswer<'a> {
             untested: self.untested(),
         };
         serde_json::to_string(&answer).expect("an answer holds only numbers and texts")
-    }
-
-    /// Returns [`to_picture`](Self::to_picture) as an SVG document.
-    pub fn picture(&self, theme: Theme) -> String {
-        self.to_picture().svg(theme)
     }
 
     /// Draws the first anomaly with a cycle, or else the first anomaly. If there is none, the

@@ -6,30 +6,15 @@
 use seedbed_checkers::checkers::{Clock, Witness};
 use seedbed_session::Session;
 use seedbed_sim::Instant;
+use seedbed_view::draw::Picture;
 use seedbed_view::draw::timeline::FaultMark;
 use seedbed_view::draw::timeline::Moment;
 use seedbed_view::draw::timeline::Timeline;
 use seedbed_view::draw::timeline::first_at;
 use seedbed_view::draw::timeline::picture;
-use seedbed_view::draw::{Picture, Theme};
 use seedbed_view::view::Window;
 
 use super::DrawError;
-
-/// Renders the timeline of a run's history as an SVG document. It is centred on anomaly number
-/// `wanted` (starting at 1) or, by default, on the first anomaly that has operations, if there is
-/// one.
-///
-/// # Errors
-/// Returns an error if the run has no anomaly with this number.
-pub fn of_run(
-    session: &Session,
-    title: &str,
-    wanted: Option<usize>,
-    theme: Theme,
-) -> Result<String, DrawError> {
-    Ok(picture_of_run(session, title, wanted)?.svg(theme))
-}
 
 /// Draws the timeline of a run's history as a [`Picture`].
 ///

@@ -1,7 +1,7 @@
 //! A chart of a report, which plots the fraction of stale reads against the time since the write.
 
 use seedbed_sim::Span;
-use seedbed_view::draw::{Picture, Theme};
+use seedbed_view::draw::Picture;
 
 use super::{Measurement, Prediction, Quorums, Report};
 use crate::draw::charts::{Charts, Panel};
@@ -60,11 +60,6 @@ impl Axis {
 }
 
 impl Report {
-    /// Renders the report as an SVG document.
-    pub fn to_svg(&self, theme: Theme) -> String {
-        self.to_picture().svg(theme)
-    }
-
     /// Draws the report as a [`Picture`].
     pub fn to_picture(&self) -> Picture {
         match self.inputs.quorums {

@@ -12,9 +12,8 @@ mod writer;
 
 use std::ops::ControlFlow;
 
-use seedbed_query::{Cost, Language, Rows, Sink, Value};
+use seedbed_query::{Cost, Language, Rows, Sink};
 use seedbed_sim::Span;
-use seedbed_text::visible;
 use seedbed_text::words::plural;
 
 pub use job::{job, job_picture};
@@ -52,14 +51,6 @@ pub fn table(rows: &Rows, language: Language) -> String {
     }
     writer.end_rows();
     text
-}
-
-/// Returns a value on one line, with control characters escaped.
-pub fn cell(value: &Value) -> String {
-    match value.as_text() {
-        Some(text) => visible::line(text).into_owned(),
-        None => value.to_string(),
-    }
 }
 
 /// Returns a cost on one line, such as `20 rows examined, 3 reads (12.0 KiB), 244 µs`.

@@ -125,9 +125,8 @@ impl Node {
 
     fn step(&mut self, event: Event) -> Arc<Output> {
         let (at, wall) = (self.now, WallTime::AT_WORLD_START + self.now);
-        let (position, output, remarks) = self
-            .record
-            .step_with_remarks(self.position, Input { at, wall, event });
+        let (position, output, remarks) =
+            self.record.step(self.position, Input { at, wall, event });
         self.remarks.extend(remarks);
         self.position = position;
         self.wake_at = output.wake_at;

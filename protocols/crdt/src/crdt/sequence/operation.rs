@@ -25,15 +25,6 @@ pub struct Operation {
 }
 
 impl Operation {
-    /// Returns the edit's last event. An edit that neither deletes nor inserts has no events, in
-    /// which case the preceding event is returned.
-    pub fn last(&self) -> Dot {
-        Dot {
-            actor: self.first.actor,
-            counter: self.first.counter + self.event_count() - 1,
-        }
-    }
-
     /// Returns the text that the edit inserts.
     pub fn inserted(&self) -> &str {
         &self.inserted
@@ -102,10 +93,6 @@ impl Operation {
             deletion,
             inserted,
         })
-    }
-
-    fn event_count(&self) -> u64 {
-        u64::from(self.deletion.length) + u64::from(character_count(&self.inserted))
     }
 
     /// Returns the deletion and the insertion as changes, omitting either if it is empty.

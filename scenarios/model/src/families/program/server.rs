@@ -290,7 +290,7 @@ impl Server {
             let reason = "the scenario was read without a program".to_owned();
             return (Arc::new(Problem::CannotStart(reason).into()), Vec::new());
         };
-        let (position, output, remarks) = record.step_with_remarks(self.position, input);
+        let (position, output, remarks) = record.step(self.position, input);
         self.position = position;
         (output, remarks)
     }

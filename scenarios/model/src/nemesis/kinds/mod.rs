@@ -177,8 +177,3 @@ pub fn all() -> impl Iterator<Item = &'static Kind> {
     let groups = [links::KINDS, nodes::KINDS, clocks::KINDS, disks::KINDS];
     groups.into_iter().flatten()
 }
-
-/// Returns the kind with this name.
-pub fn find(name: &str) -> Option<&'static Kind> {
-    all().find(|kind| kind.name == name)
-}

@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use ropey::Rope;
 
-use super::{Baseline, Merged, ThreeWayMerge, Version, VersionGraph};
-use crate::ot::{OutOfRangeError, TextEdit, TextOperation};
-use crate::versioning::{ActorId, VersionVector};
+use seedbed_crdt::merge::{Baseline, Merged, ThreeWayMerge, Version, VersionGraph};
+use seedbed_crdt::ot::{OutOfRangeError, TextEdit, TextOperation};
+use seedbed_crdt::versioning::{ActorId, VersionVector};
 
 /// One replica of a value.
 ///
 /// The user's changes are visible immediately, and are committed as a version before anything is
 /// sent or merged.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Replica<V: ThreeWayMerge> {
+pub(super) struct Replica<V: ThreeWayMerge> {
     id: ActorId,
     graph: VersionGraph<V>,
     /// The merged value, with the user's changes applied.
@@ -28,73 +28,66 @@ pub struct Replica<V: ThreeWayMerge> {
 
 /// A message from one replica to another. It may be delayed, duplicated or lost.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Update<V: ThreeWayMerge> {
+pub(super) struct Update<V: ThreeWayMerge> {
     /// The sender.
-    pub from: ActorId,
+    pub(super) from: ActorId,
     /// The versions that the sender has.
-    pub known: VersionVector,
+    pub(super) known: VersionVector,
     /// The sender's baseline, included if the receiver may be missing versions that the sender has
     /// collected.
-    pub baseline: Option<Arc<Baseline<V>>>,
+    pub(super) baseline: Option<Arc<Baseline<V>>>,
     /// The versions that the receiver may be missing, with ancestors before their descendants.
-    pub versions: Vec<Arc<Version<V>>>,
+    pub(super) versions: Vec<Arc<Version<V>>>,
 }
 
 /// The error returned when one replica's changes do not descend from the versions that another
 /// replica has garbage-collected. The common ancestor can then no longer be determined, so the
 /// replica that fell behind must rejoin as a new replica.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
-#[error("the history that connects the replicas was collected")]
-pub struct NoCommonHistoryError;
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct NoCommonHistoryError;
 
 impl<V: ThreeWayMerge> Replica<V> {
     /// Creates a replica that starts with the default value and exchanges versions with `peers`.
     ///
     /// Each replica must have a unique `id`. A replica that loses its state must rejoin with a new
     /// `id`.
-    pub fn new(id: ActorId, peers: impl IntoIterator<Item = ActorId>) -> Self {
+    pub(super) fn new(id: ActorId, peers: impl IntoIterator<Item = ActorId>) -> Self {
         let peers = peers.into_iter().filter(|peer| *peer != id);
         Self {
             id,
             graph: VersionGraph::default(),
             value: V::default(),
             is_changed: false,
-            merged: Merged::clean(V::default()).into(),
+            merged: VersionGraph::default().merged(),
             peers: peers.map(|peer| (peer, VersionVector::default())).collect(),
         }
     }
 
     /// Returns the value that the user sees.
-    pub fn value(&self) -> &V {
+    pub(super) fn value(&self) -> &V {
         &self.value
     }
 
     /// Returns the conflicts from the latest merge. They refer to the value that the merge
     /// produced, and do not change while the user edits the value. The list becomes empty once a
     /// new version supersedes the merged versions.
-    pub fn conflicts(&self) -> &[V::Conflict] {
+    pub(super) fn conflicts(&self) -> &[V::Conflict] {
         &self.merged.conflicts
     }
 
     /// Returns the version graph.
-    pub fn graph(&self) -> &VersionGraph<V> {
+    pub(super) fn graph(&self) -> &VersionGraph<V> {
         &self.graph
     }
 
-    /// Returns the size in bytes of the replica's stored state, with its history packed.
-    pub fn size_bytes(&self) -> usize {
-        let peers = self.peers.values().map(VersionVector::size_bytes);
-        self.graph.size_bytes() + peers.sum::<usize>()
-    }
-
     /// Applies a local change to the value.
-    pub fn update(&mut self, change: impl FnOnce(&mut V)) {
+    pub(super) fn update(&mut self, change: impl FnOnce(&mut V)) {
         change(&mut self.value);
         self.is_changed = true;
     }
 
     /// Commits the user's changes, if any, as a new version.
-    pub fn commit(&mut self) {
+    pub(super) fn commit(&mut self) {
         if self.is_changed {
             self.graph.commit(self.id, self.value.clone());
             self.show_merged();
@@ -107,7 +100,7 @@ impl<V: ThreeWayMerge> Replica<V> {
     /// A new replica can join by receiving such an update. All other replicas must know about the
     /// new replica before it makes any changes, or they may [collect](Self::collect) versions that
     /// it needs.
-    pub fn update_for(&mut self, peer: ActorId) -> Update<V> {
+    pub(super) fn update_for(&mut self, peer: ActorId) -> Update<V> {
         self.commit();
         let known = self.peers.entry(peer).or_default();
         let baseline = self.graph.baseline();
@@ -125,7 +118,7 @@ impl<V: ThreeWayMerge> Replica<V> {
     /// # Errors
     /// Returns an error if required versions were [collected](Self::collect) because one of the two
     /// replicas did not know about the other.
-    pub fn receive(&mut self, update: Update<V>) -> Result<(), NoCommonHistoryError> {
+    pub(super) fn receive(&mut self, update: Update<V>) -> Result<(), NoCommonHistoryError> {
         self.commit();
         if let Some(baseline) = update.baseline
             && !self.graph.known().dominates(&baseline.versions)
@@ -145,7 +138,7 @@ impl<V: ThreeWayMerge> Replica<V> {
     }
 
     /// Removes the versions that no replica will need again, and returns how many were removed.
-    pub fn collect(&mut self) -> usize {
+    pub(super) fn collect(&mut self) -> usize {
         let mut stable = self.graph.known().clone();
         for known in self.peers.values() {
             let actors: Vec<ActorId> = stable.iter().map(|(actor, _)| actor).collect();
@@ -158,7 +151,7 @@ impl<V: ThreeWayMerge> Replica<V> {
 
     /// Stops waiting for a replica that has left. Otherwise, that replica would block garbage
     /// collection indefinitely.
-    pub fn forget(&mut self, peer: ActorId) {
+    pub(super) fn forget(&mut self, peer: ActorId) {
         self.peers.remove(&peer);
     }
 
@@ -174,21 +167,9 @@ impl Replica<Rope> {
     ///
     /// # Errors
     /// Returns an error, and leaves the text unchanged, if the edit is out of range.
-    pub fn edit(&mut self, edit: TextEdit) -> Result<(), OutOfRangeError> {
+    pub(super) fn edit(&mut self, edit: TextEdit) -> Result<(), OutOfRangeError> {
         TextOperation::from(edit).apply(&mut self.value)?;
         self.is_changed = true;
         Ok(())
-    }
-}
-
-impl<V: ThreeWayMerge> Update<V> {
-    /// Returns the size in bytes, counting only the changes made by each version.
-    pub fn size_bytes(&self) -> usize {
-        let baseline = self.baseline.as_ref();
-        let versions = self.versions.iter().map(|version| version.size_bytes());
-        size_of::<u32>()
-            + self.known.size_bytes()
-            + baseline.map_or(0, |baseline| baseline.size_bytes())
-            + versions.sum::<usize>()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::versioning::{ActorId, VersionVector};
+use seedbed_crdt::versioning::{ActorId, VersionVector};
 
 /// A record of the updates that each replica is known to have seen.
 ///
@@ -21,14 +21,14 @@ use crate::versioning::{ActorId, VersionVector};
 /// Systems with tombstones therefore either let them accumulate, or drop them after a while at the
 /// risk that removed data reappears.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Stability {
+pub(crate) struct Stability {
     known: BTreeMap<ActorId, VersionVector>,
 }
 
 impl Stability {
     /// Creates a tracker with no recorded updates. `replicas` must include every replica that
     /// accepts updates.
-    pub fn new(replicas: impl IntoIterator<Item = ActorId>) -> Self {
+    pub(crate) fn new(replicas: impl IntoIterator<Item = ActorId>) -> Self {
         let known = replicas.into_iter();
         let known = known.map(|replica| (replica, VersionVector::default()));
         Self {
@@ -39,17 +39,17 @@ impl Stability {
     /// Records that `replica` has seen the updates in `seen`. For a remote replica, record only a
     /// vector that came with a merged state or with that replica's last delta. Otherwise, a write
     /// that the replica made before it saw these updates may still be in flight.
-    pub fn record(&mut self, replica: ActorId, seen: &VersionVector) {
+    pub(crate) fn record(&mut self, replica: ActorId, seen: &VersionVector) {
         self.known.entry(replica).or_default().join(seen);
     }
 
     /// Stops waiting for a replica that will never write again.
-    pub fn remove(&mut self, replica: ActorId) {
+    pub(crate) fn remove(&mut self, replica: ActorId) {
         self.known.remove(&replica);
     }
 
     /// Returns the updates that all replicas have seen.
-    pub fn stable(&self) -> VersionVector {
+    pub(crate) fn stable(&self) -> VersionVector {
         let mut vectors = self.known.values();
         let Some(first) = vectors.next() else {
             return VersionVector::default();
