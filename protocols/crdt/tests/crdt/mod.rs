@@ -9,6 +9,7 @@
 //! - `anomalies`: short examples of each type's surprising behaviour.
 //! - `tombstones`: the cost of tombstones, their removal once stable, and the effect of removing
 //!   them too early.
+//! - `operations`: operation-based replication, as a reference for states and deltas.
 //! - `encoding`: round trips and invalid input.
 
 mod anomalies;
@@ -16,6 +17,7 @@ mod encoding;
 mod execution;
 mod laws;
 mod model;
+mod operations;
 mod tombstones;
 
 use bytes::Bytes;

@@ -21,7 +21,7 @@ pub(crate) use path::lesson_named;
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
 use ratatui::layout::Rect;
-use seedbed_model::file::model::Suggestion;
+pub(crate) use seedbed_model::file::model::Suggestion;
 
 use crate::actions::Context;
 use crate::canvas::Target;

@@ -1,10 +1,8 @@
 //! A scenario's card, which describes its lesson, suggested changes and expectations.
 
 use super::Document;
-use seedbed_model::file::model::Suggestion;
-
 use crate::actions::Action;
-use crate::model::{Command, Entry, Model};
+use crate::model::{Command, Entry, Model, Suggestion};
 use crate::theme::Tint;
 
 /// Writes the card of the open run, or of the scenario that is selected in the catalog.
