@@ -111,8 +111,8 @@ start '"$SEEDBED" explore load/timelines' 'Question' '(cure)' "$last_hint"
 press J 'What happened · 1 of' '~Question'
 press A 'Cure: ' '✓ max delivery delay' '6 s → 79.2 ms'
 press $'\003' 'exit status 0'
-for picture in 'load/open-and-closed ▲p99' 'storage/b-tree-and-lsm-tree memtable' 'broker/retention committed' \
-    'partitions/ghost-entries (ghost)' 'load/shared-store goodput' 'ddia/7-8 on_call/*'; do
+for picture in 'load/open-and-closed p99' 'storage/b-tree-and-lsm-tree memtable' 'broker/retention committed' \
+    'partitions/ghost-entries updated' 'load/shared-store goodput' 'ddia/7-8 on_call/*'; do
     start "\"\$SEEDBED\" explore ${picture% *}" "${picture% *}  " 'Question' "$last_hint"
     press n "${picture#* }" '~Question'
     press $'\003' 'exit status 0'

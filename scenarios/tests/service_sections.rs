@@ -127,8 +127,7 @@ fn series_fit_every_width_at_every_moment() {
                 continue;
             };
             for width in 2..130 {
-                for line in view.lines(width, 20, &|it| it.chars().count()).lines {
-                    let line: String = line.into_iter().map(|it| it.text).collect();
+                for line in view.lines(width) {
                     assert!(line.chars().count() <= width, "{width}: {line}");
                 }
             }

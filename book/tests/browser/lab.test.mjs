@@ -145,9 +145,9 @@ describe("the lab in the page", () => {
     test("shows each subject's picture, and the gain of a change", () => withLab(DESKTOP, async (lab) => {
         const shows = (hasText) => lab.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
         for (const [scenario, picture] of [
-            ["load/open-and-closed", "▲p99"],
+            ["load/open-and-closed", "p99"],
             ["storage/b-tree-and-lsm-tree", "memtable"],
-            ["partitions/ghost-entries", "(ghost)"],
+            ["partitions/ghost-entries", "the index is updated later"],
             ["broker/retention", "lost effect"],
         ]) {
             await lab.button("Catalog").click();

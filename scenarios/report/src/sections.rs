@@ -3,9 +3,10 @@
 
 use seedbed_text::layout::{pad, shorten, width};
 use seedbed_text::words::plural;
+use seedbed_view::view::drawings::versions::VersionsView;
 use seedbed_view::view::{
-    FactView, GraphView, ProtocolSection, RowView, SectionKind, SectionView, SeriesView,
-    StorageView, TableView,
+    FactView, ProtocolSection, RowView, SectionKind, SectionView, SeriesView, StorageView,
+    TableCell, TableView,
 };
 use serde::Serialize;
 
@@ -57,7 +58,7 @@ pub(super) struct TableJson<'a> {
     #[serde(flatten)]
     table: TableView,
     #[serde(skip_serializing_if = "Option::is_none")]
-    graph: Option<&'a GraphView>,
+    graph: Option<&'a VersionsView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     over_time: Option<&'a SeriesView>,
     notes: &'a [String],
@@ -71,7 +72,7 @@ pub(super) fn tables(sections: &[ProtocolSection]) -> Vec<TableJson<'_>> {
             summary: &section.summary,
             table: section.to_table()?,
             graph: match &section.kind {
-                SectionKind::Graph(graph) => Some(graph),
+                SectionKind::Versions(graph) => Some(graph),
                 _ => None,
             },
             over_time: match &section.kind {
@@ -88,8 +89,8 @@ pub(super) fn tables(sections: &[ProtocolSection]) -> Vec<TableJson<'_>> {
 /// because its rows wrap.
 pub(super) fn render(out: &mut Page, sections: &[ProtocolSection], lines_max: usize) {
     for section in sections {
-        if let SectionKind::Chart(view) = &section.kind {
-            chart(out, section, view);
+        if let Some(view) = section.to_chart() {
+            chart(out, section, &view);
             out.truncate_part(lines_max);
         } else if let SectionKind::Storage(engines) = &section.kind {
             storage(out, section, engines, lines_max);
@@ -112,17 +113,22 @@ fn table(out: &mut Page, section: &ProtocolSection, view: &TableView, lines_max:
         out.paragraph("", &summary);
         out.line("");
     }
-    let (table, mut notes) = match &section.kind {
-        SectionKind::Series(series) => (series.lines(out.columns(), 0, &width), series.legend()),
-        SectionKind::Distribution(view) => (view.lines(out.columns(), 0), Vec::new()),
-        _ => (view.lines(out.columns(), lines_max, &width), Vec::new()),
+    let (lines, notes) = match &section.kind {
+        SectionKind::Series(series) => (
+            series.lines(out.columns()),
+            [series.legend(), section.notes.clone()].concat(),
+        ),
+        SectionKind::Distribution(view) => (view.lines(out.columns()), section.notes.clone()),
+        _ => {
+            let table = view.lines(out.columns(), lines_max, &width);
+            let mut notes = section.footnotes(table.lines.iter().flatten());
+            notes.extend((table.omitted_rows > 0).then(|| more_rows(table.omitted_rows)));
+            let text = |cells: &Vec<TableCell>| cells.iter().map(|cell| &*cell.text).collect();
+            (table.lines.iter().map(text).collect(), notes)
+        }
     };
-    for pieces in &table.lines {
-        out.line(&pieces.iter().map(|it| &*it.text).collect::<String>());
-    }
-    notes.extend(section.footnotes(table.lines.iter().flatten()));
-    if table.omitted_rows > 0 {
-        notes.push(more_rows(table.omitted_rows));
+    for line in &lines {
+        out.line(line);
     }
     if !notes.is_empty() {
         if !out.is_compact {

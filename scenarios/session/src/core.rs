@@ -30,7 +30,7 @@ use super::engine_events::EngineEvents;
 use super::faults::{FaultEntry, follow_switches};
 use super::judgement::{final_findings, judge};
 use super::labels::NodeLabels;
-use super::leadership::Leadership;
+use super::leadership::{Leadership, SeenEntries};
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
 use super::limits::Flood;
 use super::milestones::MilestoneLog;
@@ -102,7 +102,7 @@ pub(super) struct Core {
     /// The events in the replicas' engines. Stored only if the whole trace is kept.
     pub(super) engine_events: EngineEvents,
     /// The entries of short logs. Not stored if details are omitted.
-    pub(super) seen_entries: sections::SeenEntries,
+    pub(super) seen_entries: SeenEntries,
     /// The effects of each event. Stored only if the whole trace is kept.
     pub(super) causal_index: CausalIndex,
     /// The text of each note. Stored only if the whole trace is kept.
@@ -155,7 +155,7 @@ impl Core {
             stale_reads: (is_watched && cluster.places_keys()).then(StaleReads::default),
             cluster,
             requests: RequestLog::default(),
-            seen_entries: sections::SeenEntries::default(),
+            seen_entries: SeenEntries::default(),
             highlights: imbl::Vector::new(),
             loss: None,
             lost: Vec::new(),

@@ -175,6 +175,23 @@ pub fn crop(screen: &Buffer, area: Rect) -> Buffer {
     }
 }
 
+/// Converts a screen to styled lines, so that a list can scroll it.
+pub(crate) fn to_lines(screen: &Buffer) -> Vec<Line<'static>> {
+    let line = |row: &[Cell]| {
+        let (mut spans, mut column) = (Vec::<Span<'static>>::new(), 0);
+        while let Some(cell) = row.get(column) {
+            match spans.last_mut().filter(|last| last.style == cell.style()) {
+                Some(last) => last.content.to_mut().push_str(cell.symbol()),
+                None => spans.push(Span::styled(cell.symbol().to_owned(), cell.style())),
+            }
+            column += text::width(cell.symbol()).max(1);
+        }
+        Line::from(spans)
+    };
+    let rows = screen.content.chunks(usize::from(screen.area.width.max(1)));
+    rows.map(line).collect()
+}
+
 /// Converts a screen to lines of text.
 pub fn to_text(screen: &Buffer) -> String {
     let mut lines = String::new();

@@ -63,7 +63,6 @@ pub(super) fn chart<'a, P: Process>(
         at: position / THOUSANDTH,
         words: words::plain(key.as_bytes(), words::VALUE_CHARS_MAX)
             + &owners(state, &replicas_at(position)),
-        is_commit: false,
     };
     SectionView {
         title: "Ring".to_owned(),

@@ -10,12 +10,9 @@ use seedbed_model::families::words;
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{NodeId, Process};
 use seedbed_text::words::plural;
-use seedbed_view::view::drawings::Drawing;
-use seedbed_view::view::drawings::versions::{Version, VersionsDrawing};
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::{
-    ColumnStyle, GraphView, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow,
-    TableView, Tone,
+    ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };
 
 use super::writes::{RECENT_EVENTS, WRITES_MAX, Write, bare_graph};
@@ -183,6 +180,8 @@ fn graph(
     let readable = of_owners
         .iter()
         .filter_map(|it| Some((it.name, &it.values.as_ref()?[0])));
+    let mut graph = bare_graph(writes);
+    graph.key = words::plain(key, words::VALUE_CHARS_MAX);
     for (name, stored) in readable.clone() {
         let values = match stored {
             StoredValue::Present(Content::Value(value)) => vec![Some(value)],
@@ -191,6 +190,7 @@ fn graph(
             StoredValue::Deleted => vec![None],
             _ => Vec::new(),
         };
+        graph.siblings = graph.siblings.max(values.len());
         for value in &values {
             let write = writes.iter().rposition(|it| it.value.as_ref() == *value);
             match write {
@@ -203,13 +203,21 @@ fn graph(
             }
         }
     }
-    let mut graph = bare_graph(writes);
     let (mut replaced, mut discarded) = (0, 0);
     for (index, write) in writes.iter().enumerate() {
         let successors = words::list(graph.successors(index).map(|it| it + 1));
+        let is_overtaken = graph.successors(index).any(|later| !writes[later].is_open);
         let node = &mut graph.nodes[index];
         node.is_current = !holders[index].is_empty();
         node.status = if node.is_current {
+            node.verdict = match (graph.siblings > 1, is_overtaken) {
+                (false, false) => Some(Sign::Routine.mark("stored")),
+                (false, true) => None,
+                (true, false) => Some(Sign::Protection.mark("kept as a sibling")),
+                (true, true) => Some(Sign::Harm.mark(format!(
+                    "false sibling: {successors} saw it, but did not say so"
+                ))),
+            };
             let mut text = if is_sibling[index] {
                 "remains as a sibling"
             } else {
@@ -238,6 +246,7 @@ fn graph(
             TableCell::new("its tombstone was removed", Tone::Quiet)
         } else {
             discarded += 1;
+            node.verdict = Some(Sign::Harm.mark("lost"));
             TableCell::new("discarded: no replica has it", Tone::Bad)
         };
     }
@@ -248,13 +257,9 @@ fn graph(
     ];
     summary.extend((discarded > 0).then(|| format!("{discarded} discarded")));
     summary.extend((siblings > 1).then(|| format!("{siblings} remain as siblings")));
-    let title = format!("Writes of {}", words::plain(key, words::VALUE_CHARS_MAX));
+    let title = format!("Writes of {}", graph.key);
     (writes.len() > 1).then(|| {
-        let drawing = drawing(key, writes, &graph, &of_owners);
-        let mut section =
-            ProtocolSection::new(title, summary.join(", "), SectionKind::Graph(graph));
-        section.drawing = Some(Drawing::Versions(drawing));
-        section
+        ProtocolSection::new(title, summary.join(", "), SectionKind::Versions(graph))
             .with_legend(&[
                 ("●", "stored"),
                 ("○", "no longer stored"),
@@ -264,45 +269,4 @@ fn graph(
             .with_history(true)
             .with_reported(siblings > 1)
     })
-}
-
-/// Returns a lesson's picture of the `graph` of `writes`.
-fn drawing(
-    key: &Bytes,
-    writes: &[Write],
-    graph: &GraphView,
-    owners: &[&Holdings<'_>],
-) -> VersionsDrawing {
-    let count = |owner: &&Holdings<'_>| match owner.values.as_deref() {
-        Some([StoredValue::Present(Content::Siblings(values)), ..]) => values.len(),
-        _ => 1,
-    };
-    let siblings = owners.iter().map(count).max().unwrap_or(0);
-    let mut versions = Vec::new();
-    for (index, (write, node)) in writes.iter().zip(&graph.nodes).enumerate() {
-        let successors = words::list(graph.successors(index).map(|later| later + 1));
-        let is_overtaken = graph.successors(index).any(|later| !writes[later].is_open);
-        let fate = match (node.is_current, is_overtaken) {
-            (true, false) if siblings > 1 => Sign::Protection.mark("kept as a sibling"),
-            (true, false) => Sign::Routine.mark("stored"),
-            (true, true) if siblings > 1 => Sign::Harm.mark(format!(
-                "false sibling: {successors} saw it, but did not say so"
-            )),
-            _ if node.status.tone == Tone::Bad => Sign::Harm.mark("lost"),
-            _ => Sign::Routine.mark(&node.status.text),
-        };
-        versions.push(Version {
-            writer: write.writer.clone(),
-            value: node.label.clone(),
-            seen: Vec::from_iter(write.based_on.iter().copied().filter(|seen| *seen < index)),
-            is_stored: node.is_current,
-            fate,
-        });
-    }
-    let key = words::plain(key, words::VALUE_CHARS_MAX);
-    VersionsDrawing {
-        key,
-        siblings,
-        versions,
-    }
 }

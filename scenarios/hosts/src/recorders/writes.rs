@@ -6,7 +6,8 @@ use seedbed_checkers::history::{
 };
 use seedbed_model::families::words;
 use seedbed_ordered::{SortSlice, SortedMap};
-use seedbed_view::view::{GraphNode, GraphView};
+use seedbed_view::view::TableCell;
+use seedbed_view::view::drawings::versions::{Version, VersionsView};
 
 /// The maximum number of writes in the graph.
 pub(crate) const WRITES_MAX: usize = 12;
@@ -30,18 +31,28 @@ pub struct Write {
 }
 
 /// Builds a graph from the writes alone, treating those without a successor as current.
-pub fn bare_graph(writes: &[Write]) -> GraphView {
+pub fn bare_graph(writes: &[Write]) -> VersionsView {
     let node = |(index, write): (usize, &Write)| {
         let label = match &write.value {
             Some(value) => words::plain(value, 2 * words::VALUE_CHARS_MAX),
             None => "(deleted)".to_owned(),
         };
-        let mut node = GraphNode::new(label, write.origin.clone(), write.based_on.clone());
-        node.is_current = !writes.iter().any(|it| it.based_on.contains(&index));
-        node
+        Version {
+            label,
+            writer: write.writer.clone(),
+            origin: write.origin.clone(),
+            status: TableCell::default(),
+            verdict: None,
+            is_current: !writes.iter().any(|later| later.based_on.contains(&index)),
+            predecessors: Vec::from_iter(
+                write.based_on.iter().copied().filter(|seen| *seen < index),
+            ),
+        }
     };
-    let nodes = writes.iter().enumerate().map(node).collect();
-    GraphView::new(["value", "written by", "outcome"], nodes)
+    VersionsView {
+        nodes: writes.iter().enumerate().map(node).collect(),
+        ..VersionsView::default()
+    }
 }
 
 /// Returns the latest writes to a key. Each write is based on the values that its client had

@@ -3,47 +3,59 @@
 use seedbed_base::inspect::{LogStatus, ParkedWrite, Role, Stretch};
 use seedbed_checkers::failovers::Reign;
 use seedbed_checkers::history::without_padding;
-use seedbed_ordered::{SortSlice, SortedSet};
+use seedbed_ordered::SortSlice;
 use seedbed_report::roles::{NamedRole, label_in_role};
 use seedbed_sim::{Disk, NodeId, NodeState};
-use seedbed_view::view::{
-    BarsView, FactKind, FactView, MarkView, PartKind, PartView, PlacesView, RowView, SectionView,
-};
+use seedbed_view::view::drawings::logs::{Entries, Log, LogRole, LogsView};
+use seedbed_view::view::marks::Sign;
 
+use super::log_story;
 use crate::core::Core;
 use crate::plan::Plan;
 use crate::view_cache::{DiskVersion, ViewCache};
 
-/// Returns a chart of all replicas' logs, with one box per entry labelled with its epoch, or `None`
-/// if no replica has a log. The log of a replica that is down is read from its disk. Comparing
-/// epochs is sufficient, because an epoch has one leader and a leader writes each position once.
-/// Two entries with the same position and epoch are therefore identical. Each partition's logs are
-/// compared separately.
-pub(crate) fn section(
+/// Returns the logs of the included replicas, or `None` if none of them has a log. The log of a
+/// replica that is down is read from its disk. Comparing epochs is sufficient, because an epoch has
+/// one leader and a leader writes each position once. Two entries with the same position and epoch
+/// are therefore identical. Each partition's logs are compared separately.
+pub(crate) fn view(
     plan: &Plan,
     core: &Core,
     includes: &dyn Fn(NodeId) -> bool,
     cache: &mut ViewCache,
-) -> Option<SectionView> {
-    let mut parts_after = None;
+) -> Option<LogsView> {
+    let mut diverges_after = None;
     let mut all: Vec<ReplicaLog> = Vec::new();
     for (group, reigns) in plan.groups().zip(&core.leadership.reigns) {
         let group = Vec::from_iter(group.iter().copied().filter(|id| includes(*id)));
         let logs = compared_logs(plan, core, &group, reigns.all(), cache);
-        let found = self::parts_after(&logs).into_iter();
-        parts_after = found.chain(parts_after).min();
+        diverges_after = parts_after(&logs).into_iter().chain(diverges_after).min();
         all.extend(logs);
     }
-    all.order_by_key(|it| it.node);
-    let mut section = (!all.is_empty()).then(|| section_of(&all, parts_after))?;
-    if !core.is_over() && plan.groups().count() == 1 {
-        section.marks.extend(commit_point(core, &all));
+    if all.is_empty() {
+        return None;
     }
-    Some(section)
+    all.order_by_key(|log| log.node);
+    let mut view = LogsView {
+        logs: all.iter().map(ReplicaLog::view).collect(),
+        diverges_after,
+        is_final: core.is_over(),
+        ..LogsView::default()
+    };
+    if plan.groups().count() == 1 {
+        // The latest leader knows how far the log is committed.
+        let leaders = all
+            .iter()
+            .filter_map(|log| core.cluster.process(log.node)?.progress().leads);
+        let latest = leaders.max_by_key(|leader| leader.epoch);
+        view.committed = latest.map_or(0, |leader| leader.acknowledged);
+        log_story::add(&mut view, &all, plan, core);
+    }
+    Some(view)
 }
 
 /// Returns the logs of replicas that share a leader, each compared with the latest leader's.
-pub(super) fn compared_logs(
+fn compared_logs(
     plan: &Plan,
     core: &Core,
     replicas: &[NodeId],
@@ -60,26 +72,12 @@ pub(super) fn compared_logs(
     logs
 }
 
-/// Marks the last entry that the latest leader may acknowledge.
-pub(super) fn commit_point(core: &Core, logs: &[ReplicaLog]) -> Option<MarkView> {
-    let leaders = logs.iter();
-    let leaders = leaders.filter_map(|it| core.cluster.process(it.node)?.progress().leads);
-    let at = leaders.max_by_key(|it| it.epoch)?.acknowledged;
-    (at > 0).then(|| MarkView {
-        at,
-        words: format!("committed up to entry {at}"),
-        is_commit: true,
-    })
-}
-
 /// One replica's log.
 #[derive(Clone, Debug)]
 pub(super) struct ReplicaLog {
     pub(super) node: NodeId,
     pub(super) name: String,
-    /// The replica's role, or `None` while the replica is down.
-    pub(super) role: Option<Role>,
-    pub(super) is_starting: bool,
+    pub(super) role: LogRole,
     pub(super) status: LogStatus,
     /// The label of the latest leader, or an empty string if there is no leader.
     leader: String,
@@ -87,8 +85,38 @@ pub(super) struct ReplicaLog {
     pub(super) astray: Vec<Stretch>,
 }
 
+impl ReplicaLog {
+    fn view(&self) -> Log {
+        let entries = |all: &[Stretch]| {
+            let entries =
+                |&Stretch { epoch, first, last }: &Stretch| Entries { epoch, first, last };
+            Vec::from_iter(all.iter().map(entries))
+        };
+        let mark = match (self.status.cut_off.is_empty(), self.astray.is_empty()) {
+            (true, true) => None,
+            (true, false) => Some(Sign::Routine.mark(format!("not on {}", self.leader))),
+            (false, _) => Some(Sign::Routine.mark("erased")),
+        };
+        Log {
+            name: self.name.clone(),
+            role: self.role,
+            held: entries(&self.status.holds),
+            astray: entries(&self.astray),
+            erased: entries(&self.status.cut_off),
+            leader: self.leader.clone(),
+            parked: parked_in_words(&self.status.parked),
+            mark,
+        }
+    }
+
+    pub(super) fn leads(&self) -> bool {
+        matches!(self.role, LogRole::Leads { .. })
+    }
+}
+
 fn replica_log(plan: &Plan, core: &Core, id: NodeId, cache: &mut ViewCache) -> Option<ReplicaLog> {
-    let status = if core.cluster.node_state(id) == NodeState::Down {
+    let state = core.cluster.node_state(id);
+    let status = if state == NodeState::Down {
         let begun = core
             .lifecycle
             .faults
@@ -104,14 +132,20 @@ fn replica_log(plan: &Plan, core: &Core, id: NodeId, cache: &mut ViewCache) -> O
     } else {
         core.cluster.log_status(id)?
     };
+    let is_paused = state == NodeState::Paused;
     Some(ReplicaLog {
         node: id,
         name: plan.names[id.index()].clone(),
-        role: core
+        role: match core
             .cluster
             .process(id)
-            .map(|process| process.status().role),
-        is_starting: core.cluster.node_state(id) == NodeState::Starting,
+            .map(|process| process.status().role)
+        {
+            None if state == NodeState::Starting => LogRole::Starting,
+            None => LogRole::Down,
+            Some(Role::Leader) => LogRole::Leads { is_paused },
+            Some(_) => LogRole::Follows { is_paused },
+        },
         status,
         leader: String::new(),
         astray: Vec::new(),
@@ -123,7 +157,7 @@ fn replica_log(plan: &Plan, core: &Core, id: NodeId, cache: &mut ViewCache) -> O
 fn compare_with_leader(logs: &mut [ReplicaLog], leader: Option<&str>) {
     let leads = |it: &&ReplicaLog| match leader {
         Some(name) => it.name == name,
-        None => it.role == Some(Role::Leader),
+        None => it.leads(),
     };
     let Some(leader) = logs
         .iter()
@@ -139,122 +173,6 @@ fn compare_with_leader(logs: &mut [ReplicaLog], leader: Option<&str>) {
         log.astray = astray(&log.status.holds, &leader.status.holds);
         log.leader.clone_from(&label);
     }
-}
-
-fn section_of(logs: &[ReplicaLog], parts_after: Option<u64>) -> SectionView {
-    let epochs = logs.iter().flat_map(|log| &log.status.holds);
-    let epochs: SortedSet<u64> = epochs.map(|stretch| stretch.epoch).collect();
-    let epochs: Vec<u64> = epochs.into_iter().collect();
-    let how = match parts_after {
-        None => "they agree".to_owned(),
-        Some(0) => "they diverge from the start".to_owned(),
-        Some(entry) => format!("they diverge after entry {entry}"),
-    };
-    let mark = parts_after.map(|entry| MarkView {
-        at: entry + 1,
-        words: format!("from entry {} on they differ", entry + 1),
-        is_commit: false,
-    });
-    let cuts = logs.iter().filter_map(|log| log.status.cut_off.first());
-    let cut = cuts.map(|stretch| stretch.first).min();
-    let parked = logs.iter().filter_map(|log| {
-        Some(FactView {
-            label: log.name.clone(),
-            text: parked_in_words(&log.status.parked)?.into(),
-            kind: FactKind::Other,
-            rank: 1,
-        })
-    });
-    let parked: Vec<FactView> = parked.collect();
-    SectionView {
-        title: "Logs".to_owned(),
-        aside: format!("each digit is an entry's epoch; {how}"),
-        places: PlacesView::Counted {
-            name: "entry".to_owned(),
-        },
-        focus: mark.as_ref().map(|mark| mark.at).or(cut),
-        is_reported: mark.is_some() || cut.is_some() || !parked.is_empty(),
-        marks: mark.into_iter().collect(),
-        bars: BarsView {
-            rows: logs.iter().flat_map(|log| rows(log, &epochs)).collect(),
-            ..BarsView::default()
-        },
-        facts: parked,
-    }
-}
-
-/// Returns a row for a replica's entries, followed by rows for the entries that its leader lacks
-/// and those that were truncated.
-fn rows(log: &ReplicaLog, epochs: &[u64]) -> Vec<RowView> {
-    let row = |name: &str, note: String, parts| RowView {
-        name: name.to_owned(),
-        note,
-        parts,
-        may_go: false,
-    };
-    let held = |stretch: &Stretch| {
-        // Consecutive epochs alternate in style so that they can be distinguished.
-        let kind = match epochs.iter().position(|it| *it == stretch.epoch) {
-            Some(turn) if turn % 2 == 1 => PartKind::Other,
-            _ => PartKind::Live,
-        };
-        part(kind, stretch, stretch.epoch.to_string())
-    };
-    let agreed = log.status.holds.iter().filter_map(|stretch| {
-        let astray = log.astray.iter().map(|it| it.first).min();
-        let last = astray.map_or(stretch.last, |first| stretch.last.min(first - 1));
-        (stretch.first <= last).then_some(Stretch { last, ..*stretch })
-    });
-    let mut parts: Vec<PartView> = agreed.map(|stretch| held(&stretch)).collect();
-    let astray = log.astray.iter();
-    parts.extend(astray.map(|it| part(PartKind::Wrong, it, it.epoch.to_string())));
-    let standing = match log.role {
-        None if log.is_starting => "starting",
-        None => "down",
-        Some(Role::Leader) => "leads",
-        Some(_) => "follows",
-    };
-    let mut rows = vec![row(&log.name, standing.to_owned(), parts)];
-    let unnamed = |kind, stretches: &[Stretch]| -> Vec<PartView> {
-        let parts = stretches.iter().map(|it| part(kind, it, String::new()));
-        parts.collect()
-    };
-    if !log.astray.is_empty() {
-        let note = format!("{} does not have {}", log.leader, in_words(&log.astray));
-        rows.push(row("", note, unnamed(PartKind::Wrong, &log.astray)));
-    }
-    let cut_off = &log.status.cut_off;
-    if !cut_off.is_empty() {
-        let note = format!("erased {}", in_words(cut_off));
-        rows.push(row("", note, unnamed(PartKind::Dead, cut_off)));
-    }
-    rows
-}
-
-fn part(kind: PartKind, stretch: &Stretch, label: String) -> PartView {
-    PartView {
-        kind,
-        size: stretch.last + 1 - stretch.first,
-        from: stretch.first,
-        to: stretch.last + 1,
-        label,
-        words: in_words(&[*stretch]),
-    }
-}
-
-/// Describes ranges of entries, such as `entry 4 of epoch 2` or
-/// `entries 1 to 3 of epoch 1, entry 4 of epoch 2`.
-fn in_words(stretches: &[Stretch]) -> String {
-    let words = |it: &Stretch| {
-        let Stretch { epoch, first, last } = it;
-        if first == last {
-            format!("entry {first} of epoch {epoch}")
-        } else {
-            format!("entries {first} to {last} of epoch {epoch}")
-        }
-    };
-    let words: Vec<String> = stretches.iter().map(words).collect();
-    words.join(", ")
 }
 
 /// The maximum number of parked writes listed for a replica.
@@ -328,6 +246,8 @@ fn parts_after(logs: &[ReplicaLog]) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use seedbed_view::view::PartKind;
+
     use super::*;
 
     /// Builds a log from a string in which each digit is the epoch of one entry.
@@ -356,8 +276,7 @@ mod tests {
         ReplicaLog {
             node: NodeId(0),
             name: name.to_owned(),
-            role: Some(Role::Follower),
-            is_starting: false,
+            role: LogRole::Follows { is_paused: false },
             status: LogStatus {
                 holds: log(epochs),
                 ..LogStatus::default()
@@ -371,7 +290,12 @@ mod tests {
     fn what_the_leader_does_not_have_is_marked_in_its_row_and_below_it() {
         let mut logs = [replica("a", "111"), replica("b", "1122")];
         compare_with_leader(&mut logs, Some("b"));
-        let section = section_of(&logs, parts_after(&logs));
+        let section = LogsView {
+            logs: logs.iter().map(ReplicaLog::view).collect(),
+            diverges_after: parts_after(&logs),
+            ..LogsView::default()
+        }
+        .to_chart();
         let rows = section.bars.rows.iter().map(|row| {
             let parts = row.parts.iter();
             let parts = parts.map(|it| (it.kind, it.from, it.to, &*it.label));
@@ -409,7 +333,7 @@ mod tests {
         assert_eq!(agrees("", "11"), 0);
         assert_eq!(agrees("1122", "1122"), 4);
         let rest = astray(&log("11133"), &log("11222"));
-        let told = "entry 3 of epoch 1, entries 4 to 5 of epoch 3";
-        assert_eq!(in_words(&rest), told);
+        let stretch = |epoch, first, last| Stretch { epoch, first, last };
+        assert_eq!(rest, [stretch(1, 3, 3), stretch(3, 4, 5)]);
     }
 }

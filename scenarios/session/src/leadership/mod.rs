@@ -16,7 +16,7 @@ mod commit_waits;
 mod lag;
 mod lag_points;
 mod lags;
-mod log_drawing;
+mod log_story;
 mod logs;
 mod reigns;
 mod successions;
@@ -33,8 +33,8 @@ use seedbed_view::view::ReignView;
 
 use self::commit_waits::CommitWaits;
 pub(super) use self::lags::Lags;
-pub(super) use self::log_drawing::drawing as log_drawing;
-pub(super) use self::logs::section as log_section;
+pub(super) use self::log_story::SeenEntries;
+pub(super) use self::logs::view as logs_view;
 use self::reigns::{Reigns, ReplicaObservation};
 pub(crate) use self::successions::LeaderTerms;
 pub use self::successions::Succession;
@@ -175,13 +175,6 @@ impl Leadership {
             .flat_map(|all| all.iter().map(|it| reign_view(plan, it, all)))
             .collect()
     }
-}
-
-/// Returns the name of the replica that leads in the latest epoch, if leaders can change.
-pub(super) fn latest_leader(core: &Core) -> Option<&str> {
-    let reigns = core.leadership.reigns().flatten();
-    let leading = reigns.filter(|reign| reign.to.is_none());
-    Some(&leading.max_by_key(|reign| reign.epoch)?.leader)
 }
 
 /// Adds the run's failovers, vacancies and commit waits to its report.

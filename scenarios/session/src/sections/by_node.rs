@@ -16,7 +16,8 @@ use seedbed_sim::{NodeId, NodeState};
 use seedbed_text::text;
 use seedbed_text::words::plural;
 use seedbed_view::view::{
-    BarsView, FactKind, FactView, PartKind, PartView, PlacesView, RowView, SectionView,
+    BarsView, FactKind, FactView, PartKind, PartView, PlacesView, ProtocolSection, RowView,
+    SectionView,
 };
 
 use crate::core::Core;
@@ -24,14 +25,14 @@ use crate::leadership;
 use crate::plan::Plan;
 use crate::view_cache::ViewCache;
 
-/// Returns the sections for the logs and the stale reads, and a chart for each title that a node
+/// Returns the sections for the stale reads and the logs, and a chart for each title that a node
 /// reports.
 pub(super) fn sections(
     plan: &Plan,
     core: &Core,
     includes: &dyn Fn(NodeId) -> bool,
     cache: &mut ViewCache,
-) -> Vec<SectionView> {
+) -> Vec<ProtocolSection> {
     let name = |id: NodeId| plan.names[id.index()].clone();
     let node = |id: NodeId| NodeSections {
         name: name(id),
@@ -49,12 +50,14 @@ pub(super) fn sections(
         .collect();
     // Each replicated part has a picture of its own logs.
     let includes = &|id| includes(id) && !plan.descriptor.is_layered;
-    let logs = leadership::log_section(plan, core, includes, cache).into_iter();
-    let mut sections: Vec<SectionView> = logs.chain(combine_by_title(&nodes)).collect();
+    let logs = leadership::logs_view(plan, core, includes, cache);
+    let mut sections = Vec::new();
     if core.cluster.places_keys() {
         let stale_reads = stale_reads(&core.lifecycle.history, core.stale_reads.as_ref());
-        sections.splice(..0, stale_reads);
+        sections.extend(stale_reads.map(|chart| ProtocolSection::from(chart).with_history(true)));
     }
+    sections.extend(logs.map(Into::into));
+    sections.extend(combine_by_title(&nodes).into_iter().map(Into::into));
     sections
 }
 

@@ -26,16 +26,13 @@ const RECORD_CHARS_MAX: usize = 60;
 pub(super) fn sections(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<ProtocolSection> {
     let (mut boxes, mut sections) = (Vec::new(), Vec::new());
     for it in plan.scenario.family().outline(&plan.scenario) {
-        let logs = leadership::log_section(plan, core, &|id| it.logs.contains(&id), cache);
+        let logs = leadership::logs_view(plan, core, &|id| it.logs.contains(&id), cache);
         let mut own = Vec::from_iter(records(&it, core).into_iter().chain(logs.map(Into::into)));
         if own.is_empty() {
             own.push(nodes(&it, plan, core));
         }
         for section in &mut own {
             section.title += &format!(" of {}", it.name);
-            if let SectionKind::Chart(chart) = &mut section.kind {
-                chart.title.clone_from(&section.title);
-            }
         }
         let mut view = ComponentView::default();
         view.state = state(&it, plan, core);

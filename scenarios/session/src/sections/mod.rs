@@ -4,7 +4,7 @@
 //! ```text
 //!   messages and notes ──► the family's recorder ──► tables, graphs, charts ──┐
 //!   each node's Inspect::sections ──► by_node ──► charts ─────────────────────┼──► ProtocolSection
-//!   the replicas' logs ──► leadership ──────────► a chart ────────────────────┘
+//!   the replicas' logs ──► leadership ──────────► logs ───────────────────────┘
 //! ```
 //!
 //! A [recorder](seedbed_model::cluster::recorder) is suited to past events, which a node forgets when it
@@ -18,7 +18,6 @@
 pub(super) mod anomaly;
 mod by_node;
 mod components;
-mod entries;
 mod keys;
 
 use std::sync::Arc;
@@ -33,7 +32,6 @@ use seedbed_view::view::{
     FactKind, FactView, HighlightView, ProtocolSection, SectionKind, SectionView, TableCell,
 };
 
-pub(super) use self::entries::SeenEntries;
 use super::core::Core;
 use super::evidence::stored_key;
 use super::insides;
@@ -53,28 +51,19 @@ pub(super) fn sections(
     cache: &mut ViewCache,
 ) -> Vec<ProtocolSection> {
     let mut sections = recorded(plan, core, key, cache);
-    let charts = plan.components.iter().flat_map(|component| {
+    for component in &plan.components {
         let includes = |id| component.involves(id, &plan.scenario);
-        let mut charts = by_node::sections(plan, core, &includes, cache);
-        charts
-            .iter_mut()
-            .for_each(|it| component.entitle(&mut it.title));
-        charts
-    });
-    for chart in charts {
-        match sections.iter_mut().find(|it| it.title == chart.title) {
-            Some(same) => same.is_reported |= chart.is_reported,
-            // A chart that has facts but no rows describes past events, such as stale reads.
-            None => {
-                let is_history = chart.bars.rows.is_empty();
-                sections.push(ProtocolSection::from(chart).with_history(is_history));
+        for mut section in by_node::sections(plan, core, &includes, cache) {
+            component.entitle(&mut section.title);
+            match sections.iter_mut().find(|same| same.title == section.title) {
+                Some(same) => same.is_reported |= section.is_reported,
+                None => sections.push(section),
             }
         }
     }
     let (history, now) = (&core.lifecycle.history, core.cluster.now());
     (core.requests.clone()).add_sections(&plan.scenario, history, now, &mut sections);
     sections.extend(components::sections(plan, core, cache));
-    entries::enlarge(plan, core, cache, &mut sections);
     sections.splice(..0, insides::section(plan, core, key));
     sections.splice(..0, keys::section(plan, core));
     sections
@@ -90,10 +79,10 @@ pub(super) fn charts(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<Sec
     let (first, last): (Vec<_>, Vec<_>) = recorded
         .into_iter()
         .partition(|it| it.is_history && it.is_reported);
-    let first = first.into_iter().map(chart);
-    first
-        .chain(by_node)
-        .chain(last.into_iter().map(chart))
+    [first, by_node, last]
+        .into_iter()
+        .flatten()
+        .map(chart)
         .collect()
 }
 
@@ -106,7 +95,10 @@ pub(super) fn recorded_warnings(plan: &Plan, core: &Core) -> Vec<String> {
 }
 
 fn chart(section: ProtocolSection) -> SectionView {
-    if let SectionKind::Chart(chart) = section.kind {
+    if let SectionKind::Logs(logs) = &section.kind {
+        return logs.to_chart();
+    }
+    if let Some(chart) = section.to_chart() {
         return chart;
     }
     let table = section.to_table().unwrap_or_default();

@@ -56,7 +56,7 @@ use seedbed_session::Session;
 use seedbed_sim::Instant;
 use seedbed_view::draw::scale::Scale;
 use seedbed_view::draw::{canvas, page, picture, sections};
-use seedbed_view::view::{AnomalyView, SectionKind, View, Window};
+use seedbed_view::view::{AnomalyView, View, Window};
 
 pub(crate) use scene::LANES_MAX;
 use seedbed_view::draw::Picture;
@@ -119,7 +119,6 @@ pub fn picture_of_run(session: &Session, frame: Frame) -> Result<Picture, DrawEr
         _ => Scale::fitted(&scene),
     };
     let mut sections = session.protocol_sections(None);
-    sections
-        .retain(|it| it.is_history && it.is_reported && !matches!(it.kind, SectionKind::Chart(_)));
+    sections.retain(|it| it.is_history && it.is_reported && it.to_chart().is_none());
     Ok(picture::draw(&scene, scale, &sections))
 }

@@ -14,7 +14,7 @@
 
 use seedbed_checkers::history::{History, Place};
 use seedbed_hosts::recorders::writes::{bare_graph, writes_in_history};
-use seedbed_view::view::GraphView;
+use seedbed_view::view::drawings::versions::VersionsView;
 
 use super::canvas::Canvas;
 use super::page::{Picture, heading};
@@ -51,6 +51,6 @@ pub fn picture(history: &History, key: &str, title: &str) -> Option<Picture> {
 }
 
 /// Returns the graph that [`picture`] draws. It is public for the integration tests.
-pub fn graph_of(history: &History, key: &str) -> GraphView {
+pub fn graph_of(history: &History, key: &str) -> VersionsView {
     bare_graph(&writes_in_history(history, key, Place(0)))
 }

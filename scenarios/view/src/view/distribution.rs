@@ -1,4 +1,4 @@
-//! Distributions of durations, and their layout as histograms on a logarithmic axis.
+//! Distributions of durations, and their layout in a report, as histograms on a logarithmic axis.
 //!
 //! ```text
 //!           ╷1 ms          ╷10 ms         ╷100 ms        ╷1 s      p50    p99    max
@@ -12,12 +12,10 @@ use seedbed_text::visible;
 use seedbed_text::words::grouped;
 
 use super::bars::stacked_cell;
-use super::{ColumnStyle, TableCell, TableColumn, TableLines, TableRow, TableView, Tone, ticks};
+use super::{ColumnStyle, TableCell, TableColumn, TableRow, TableView, Tone, ticks};
 
 /// The percentiles that are marked and listed, with their names.
-pub(crate) const PERCENTILES: [(&str, u64); 3] = [("p50", 50), ("p99", 99), ("max", 100)];
-/// The maximum height of a histogram, in lines.
-const BAR_LINES_MAX: usize = 6;
+pub const PERCENTILES: [(&str, u64); 3] = [("p50", 50), ("p99", 99), ("max", 100)];
 const NAME_COLUMNS_MAX: usize = 20;
 const NUMBER_COLUMNS: usize = 9;
 /// The minimum width of the histograms. A narrower layout omits the numbers.
@@ -93,71 +91,33 @@ impl DistributionView {
         TableView::new(columns, self.groups.iter().map(row).collect())
     }
 
-    /// Lays out the histograms in `columns` columns. They grow to fill `height` lines, and take at
-    /// least two lines each.
-    pub fn lines(&self, columns: usize, height: usize) -> TableLines {
-        self.lines_after(self, columns, height)
-    }
-
-    /// Like [`lines`](Self::lines), for a finished run that is being viewed at an earlier moment.
-    /// A bar is dimmed until the view of that moment, `so_far`, has a duration in it.
-    pub fn lines_after(&self, so_far: &Self, columns: usize, height: usize) -> TableLines {
+    /// Returns a line of labels, and two lines for each histogram, in `columns` columns.
+    pub fn lines(&self, columns: usize) -> Vec<String> {
         let names = self.groups.iter().map(|it| width(&visible::line(&it.name)));
         let name_columns = names.max().unwrap_or(0).min(NAME_COLUMNS_MAX) + 2;
         let rest = columns.saturating_sub(name_columns);
         let numbers = PERCENTILES.len() * NUMBER_COLUMNS;
         let has_numbers = rest >= BAR_COLUMNS_MIN + numbers;
         let axis = Axis::new(self, rest - usize::from(has_numbers) * numbers);
-        let line = |name: &str, middle: Vec<TableCell>, numbers: &[String]| {
+        let line = |name: &str, middle: String, numbers: &[String]| {
             let name = fit(&visible::line(name), name_columns - 2);
-            let mut right = " ".repeat(
-                axis.columns
-                    .saturating_sub(middle.iter().map(|it| width(&it.text)).sum()),
-            );
+            let mut line = pad(&name, name_columns) + &pad(&middle, axis.columns);
             for number in numbers.iter().filter(|_| has_numbers) {
-                right += &pad_start(number, NUMBER_COLUMNS);
+                line += &pad_start(number, NUMBER_COLUMNS);
             }
-            let name = TableCell::new(pad(&name, name_columns), Tone::Plain);
-            [
-                vec![name],
-                middle,
-                vec![TableCell::new(right.trim_end(), Tone::Plain)],
-            ]
-            .concat()
+            line.trim_end().to_owned()
         };
 
-        let headings = PERCENTILES.map(|it| it.0.to_owned());
-        let mut lines = vec![line(
-            "",
-            vec![TableCell::new(axis.labels(), Tone::Quiet)],
-            &headings,
-        )];
-        let share = height.saturating_sub(1) / self.groups.len().max(1);
-        let rows = share.saturating_sub(1).clamp(1, BAR_LINES_MAX) as u16;
+        let headings = PERCENTILES.map(|(name, _)| name.to_owned());
+        let mut lines = vec![line("", axis.labels(), &headings)];
         for group in &self.groups {
             let counts = axis.counts(group);
-            let passed = so_far.groups.iter().find(|it| it.name == group.name);
-            let passed = passed.map_or(vec![0; axis.columns], |it| axis.counts(it));
             let peak = counts.iter().copied().max().unwrap_or(0);
-            for row in 0..rows {
-                let bar = |(count, passed): (&u64, &u64)| {
-                    let tone = if *passed > 0 { Tone::Good } else { Tone::Quiet };
-                    TableCell::new(stacked_cell(*count, peak, row, rows), tone)
-                };
-                let bars = counts.iter().zip(&passed).map(bar).collect();
-                lines.push(if row + 1 == rows {
-                    line(&group.name, bars, &percentile_texts(group))
-                } else {
-                    line("", bars, &[])
-                });
-            }
-            let marks = TableCell::new(axis.marks(group), Tone::Warning);
-            lines.push(line("", vec![marks], &[]));
+            let bars = counts.iter().map(|count| stacked_cell(*count, peak, 0, 1));
+            lines.push(line(&group.name, bars.collect(), &percentile_texts(group)));
+            lines.push(line("", axis.marks(group), &[]));
         }
-        TableLines {
-            lines,
-            omitted_rows: 0,
-        }
+        lines
     }
 }
 
@@ -250,9 +210,8 @@ mod tests {
     fn a_tail_is_visible_at_its_place_on_the_axis() {
         let counts = [(2, 980), (20, 19), (500, 1)].map(|it| (Span::from_millis(it.0), it.1));
         let view = DistributionView::new(vec![Distribution::new("read".into(), counts.into())]);
-        let text = |line: &Vec<TableCell>| String::from_iter(line.iter().map(|it| &*it.text));
         assert_eq!(
-            Vec::from_iter(view.lines(63, 0).lines.iter().map(text)),
+            view.lines(63),
             [
                 "      ╷1 ms     ╷10 ms    ╷100 ms         p50      p99      max",
                 "read     ▆         ▁            ▁        2 ms    20 ms   500 ms",

@@ -10,7 +10,6 @@ mod comparison;
 mod diagram;
 pub(crate) mod distribution;
 pub mod drawings;
-mod graph;
 mod incidents;
 mod leaders;
 mod lesson;
@@ -43,8 +42,7 @@ pub use diagram::{
     ArrowView, AxisPoint, BandKind, BandView, CausalityView, Delivery, DiagramQuery, DiagramView,
     Emphasis, MessageKind, OperationBarView, TimeAxis,
 };
-pub use distribution::{Distribution, DistributionView};
-pub use graph::{GraphNode, GraphView};
+pub use distribution::{Distribution, DistributionView, PERCENTILES};
 pub use incidents::{ExplanationView, IncidentKind, IncidentView, StatementView};
 pub use leaders::ReignView;
 pub use lesson::{MainPicture, StopView};

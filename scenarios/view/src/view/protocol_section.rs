@@ -1,5 +1,4 @@
-//! Protocol-specific sections, each of which is a table, a graph, a chart, a set of time series,
-//! a set of distributions or a set of storage engines.
+//! Protocol-specific sections, each of which has one [kind](SectionKind) of contents.
 //!
 //! The lab (`tui/lab/src/panels/sections.rs`), the report (`scenarios/report/src/sections.rs`) and
 //! the picture renderer (`draw/sections/`) draw each kind of section generically, without referring
@@ -8,10 +7,13 @@
 use seedbed_sim::{EventId, Instant, NodeId};
 use seedbed_text::Text;
 
-use super::drawings::Drawing;
+use super::drawings::logs::LogsView;
+use super::drawings::partitions::PartitionsView;
+use super::drawings::quorums::QuorumsView;
+use super::drawings::versions::VersionsView;
 use super::{
-    ColumnStyle, DistributionView, GraphView, SectionView, SeriesView, StorageView, TableCell,
-    TableColumn, TableRow, TableView, Tone,
+    ColumnStyle, DistributionView, SectionView, SeriesView, StorageView, TableCell, TableColumn,
+    TableRow, TableView, Tone,
 };
 
 /// A view of a feature that only some protocol families have, such as quorums, conflicts or a hash
@@ -33,8 +35,6 @@ pub struct ProtocolSection {
     pub is_history: bool,
     /// Whether reports include the section.
     pub is_reported: bool,
-    /// The picture that a lesson shows instead of the contents.
-    pub drawing: Option<Drawing>,
 }
 
 /// The contents of a section.
@@ -43,8 +43,14 @@ pub struct ProtocolSection {
 pub enum SectionKind {
     /// Rows and columns of text.
     Table(TableView),
-    /// A graph that shows which items were derived from which.
-    Graph(GraphView),
+    /// Replicated logs.
+    Logs(LogsView),
+    /// Replicas between the quorums of writes and reads.
+    Quorums(QuorumsView),
+    /// The graph of a key's writes.
+    Versions(VersionsView),
+    /// The partitions on their nodes.
+    Partitions(PartitionsView),
     /// Rows of boxes along one axis, with facts below them.
     Chart(SectionView),
     /// Quantities over time.
@@ -110,7 +116,6 @@ impl ProtocolSection {
             notes: Vec::new(),
             is_history: false,
             is_reported: false,
-            drawing: None,
         }
     }
 
@@ -153,12 +158,14 @@ impl ProtocolSection {
         legend.chain(self.notes.iter().cloned()).collect()
     }
 
-    /// Returns the contents as a table for text output, or `None` for a chart or for storage. Time
-    /// series are reduced to their latest and highest values.
+    /// Returns the contents as a table for text output, or `None` for storage and for whatever has
+    /// only a [chart](Self::to_chart). Time series are reduced to their latest and highest values.
     pub fn to_table(&self) -> Option<TableView> {
         match &self.kind {
             SectionKind::Table(table) => Some(table.clone()),
-            SectionKind::Graph(graph) => Some(graph.to_table()),
+            SectionKind::Logs(logs) => logs.to_table(),
+            SectionKind::Quorums(quorums) => Some(quorums.requests.clone()),
+            SectionKind::Versions(graph) => Some(graph.to_table()),
             SectionKind::Series(series) => Some(series.to_table()),
             SectionKind::Distribution(view) => Some(view.to_table()),
             SectionKind::Components(all) => {
@@ -173,7 +180,17 @@ impl ProtocolSection {
                     all.iter().map(row).collect(),
                 ))
             }
-            SectionKind::Chart(_) | SectionKind::Storage(_) => None,
+            SectionKind::Chart(_) | SectionKind::Partitions(_) | SectionKind::Storage(_) => None,
+        }
+    }
+
+    /// Returns the contents as rows of boxes, if text output shows them in that form.
+    pub fn to_chart(&self) -> Option<SectionView> {
+        match &self.kind {
+            SectionKind::Chart(chart) => Some(chart.clone()),
+            SectionKind::Partitions(partitions) => Some(partitions.ranges.clone()),
+            SectionKind::Logs(logs) if !logs.has_table() => Some(logs.to_chart()),
+            _ => None,
         }
     }
 }

@@ -54,8 +54,6 @@ pub struct MarkView {
     pub at: u64,
     /// A description of the marked position.
     pub words: String,
-    /// Whether it is the last committed entry of a log.
-    pub is_commit: bool,
 }
 
 /// The visible range of a section whose positions are discrete items.

@@ -1,4 +1,4 @@
-//! The types that describe time series. `series_layout.rs` lays them out as text.
+//! The types that describe time series. `series_layout.rs` lays them out for reports.
 
 use seedbed_sim::{Instant, Span};
 use serde::Serialize;
@@ -98,12 +98,6 @@ impl SeriesView {
 
     /// Returns a table with the latest and the highest value of each series.
     pub(crate) fn to_table(&self) -> TableView {
-        self.table_until(None)
-    }
-
-    /// Like [`to_table`](Self::to_table), but the latest values are those at `now_ns`, if it is given.
-    pub(super) fn table_until(&self, now_ns: Option<u64>) -> TableView {
-        let count = now_ns.map_or(usize::MAX, |it| it.div_ceil(self.interval_ns) as usize);
         let columns = [
             ("series", ColumnStyle::Text),
             ("latest", ColumnStyle::Number),
@@ -115,15 +109,7 @@ impl SeriesView {
                 SeriesUnit::States(_) => String::new(),
                 _ => show(series.peak()),
             };
-            let latest = show(
-                series
-                    .values
-                    .iter()
-                    .take(count)
-                    .next_back()
-                    .copied()
-                    .flatten(),
-            );
+            let latest = show(series.values.last().copied().flatten());
             let cells = [series.name.clone(), latest, peak];
             TableRow::new(cells.map(|it| TableCell::new(it, Tone::Plain)).into())
         });

@@ -92,7 +92,7 @@ pub(crate) const REGISTRY: &[Spec] = &[
     spec(A::Panel(P::ZoomOut), LAB, &[K::Char(']')], "Zoom out of time", "show a longer period in the diagram and the lag chart", None),
     spec(A::Panel(P::Fit), LAB, &[K::Char('a')], "Fit the charts", "let the charts zoom to where something happens", None),
     spec(A::Panel(P::LagUnit), LAB, &[K::Char('t')], "Unit of lag", "count the lag in log entries, in time, or in bytes", None),
-    spec(A::Panel(P::Beside), LAB, &[K::Char('b')], "Next engine or section", "in 8: compare another node; in 9: the next section", None),
+    spec(A::Panel(P::Beside), LAB, &[K::Char('b')], "Next picture or section", "in a lesson: the next picture; in 8: another node; in 9: the next section", None),
     // Lists, menus and pages.
     spec(A::Confirm, &[C::Catalog, C::Filter], &[K::Enter], "Open the scenario", "run the selected scenario in the lab", Some("open")),
     spec(A::Confirm, LAB, &[K::Enter], "Look closer", "open the selected line, or zoom the panel", None),

@@ -273,15 +273,15 @@ fn hints(model: &Model, lab: &Lab) -> Vec<Hint> {
         "another seed",
         None,
     );
-    let other = if lab.lesson.prefers_messages {
-        "values"
-    } else {
-        "messages"
-    };
+    let has_values = lab.shown_values().is_some();
     add(
-        lab.has_values(),
+        has_values || lab.lesson.chosen_picture.is_some(),
         Action::Panel(PanelAction::Beside),
-        other,
+        if has_values {
+            "messages"
+        } else {
+            "next picture"
+        },
         None,
     );
     add(true, Action::Panel(PanelAction::LESSON), "panels", None);

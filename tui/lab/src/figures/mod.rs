@@ -14,12 +14,22 @@ pub mod cluster;
 pub mod diagram;
 pub(crate) mod drawings;
 pub(crate) mod engine;
+pub(crate) mod section;
 mod symbols;
 #[cfg(test)]
 mod tests;
 pub(crate) mod values;
 
 use seedbed_sim::{EventId, Instant, NodeId};
+
+/// The place for which a figure is drawn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Detail {
+    /// A lesson's screen. The figure has its own heading, and leaves out what explains nothing.
+    Lesson,
+    /// A panel, whose frame has the heading. The figure leaves out nothing for which it has room.
+    Panel,
+}
 
 /// The object that a clickable region of a figure represents. Where regions overlap, the one added
 /// later takes precedence.

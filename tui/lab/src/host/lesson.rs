@@ -48,6 +48,7 @@ pub(super) struct Findings {
     harmed: SortedMap<EventId, Arc<IncidentView>>,
     setting: Option<String>,
     has_keys: bool,
+    has_sections: bool,
 }
 
 impl Findings {
@@ -75,6 +76,7 @@ impl Findings {
         let has_keys = sections
             .first()
             .is_some_and(|first| ENGINE_SECTIONS.contains(&&*first.title));
+        let has_sections = !sections.is_empty();
         sections.retain(|it| {
             matches!(
                 it.kind,
@@ -110,6 +112,7 @@ impl Findings {
             values: (about.keys.as_ref()).and_then(|keys| finished.values(keys, &harms)),
             harmed: harmed(finished, &harms),
             has_keys,
+            has_sections,
             stops: Vec::from_iter(story.stops.into_iter().map(|mut it| {
                 (it.caption, it.cause) = (people.name(&it.caption), people.name(&it.cause));
                 it
@@ -123,7 +126,7 @@ impl Findings {
         lab.lesson.chronicle = Some(self.chronicle);
         lab.lesson.values = self.values.map(Arc::new);
         (lab.lesson.setting, lab.lesson.harmed) = (self.setting, self.harmed);
-        lab.lesson.has_keys = self.has_keys;
+        (lab.lesson.has_keys, lab.lesson.has_sections) = (self.has_keys, self.has_sections);
         lab.choose_stops();
         lab.lesson.beats = self.beats.into();
         // The layout stays as it is in other branches, unless they need more room.
@@ -211,7 +214,8 @@ fn picture_lines(sections: &[ProtocolSection], picture: MainPicture) -> Option<u
     let first = sections.iter().position(|it| Some(&*it.title) == title);
     let lines = |section: &ProtocolSection| match &section.kind {
         SectionKind::Chart(chart) => Some(chart.bars.rows.len() + chart.facts.len() + 3),
-        SectionKind::Table(_) | SectionKind::Graph(_) => Some(section.to_table()?.rows.len() + 4),
+        SectionKind::Logs(view) => Some(2 * view.logs.len() + 6),
+        SectionKind::Table(table) => Some(table.rows.len() + 4),
         _ => None,
     };
     let main = sections.get(first.unwrap_or(0))?;

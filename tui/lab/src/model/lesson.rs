@@ -57,8 +57,10 @@ pub(crate) struct Lesson {
     pub(crate) values: Option<Arc<ValuesView>>,
     /// The setting that the lesson is about, with its value and its meaning.
     pub(crate) setting: Option<String>,
-    /// Whether the user has asked for the messages instead of the values.
-    pub(crate) prefers_messages: bool,
+    /// The picture that the user has asked for instead of the lesson's own.
+    pub(crate) chosen_picture: Option<MainPicture>,
+    /// Whether the finished run has any sections.
+    pub(crate) has_sections: bool,
     /// The effects of the change that created the current branch.
     pub(crate) effects: Option<Effects>,
     /// The index of the answer that the learner chose.
@@ -200,6 +202,46 @@ impl Lab {
 
     /// Returns the picture for the current moment. A lesson opens with the nodes.
     pub(crate) fn picture(&self) -> MainPicture {
+        let is_chosen = self.lesson.is_shown && !self.is_at_start();
+        let chosen = self.lesson.chosen_picture.filter(|_| is_chosen);
+        chosen.unwrap_or_else(|| self.own_picture())
+    }
+
+    /// Returns the kind of picture that follows this one on the lesson's screen, if there is a choice.
+    pub(crate) fn next_picture(&self) -> Option<MainPicture> {
+        use MainPicture::{Lag, Messages, Protocol, Values};
+        let mut kinds = vec![Values, Messages, Lag, Protocol];
+        kinds.retain(|kind| match kind {
+            Values => self.lesson.values.is_some(),
+            Lag => !self.view.lag.is_empty(),
+            Protocol => self.lesson.has_sections,
+            _ => true,
+        });
+        let current = self
+            .kind_of(self.picture())
+            .filter(|_| self.lesson.is_shown)?;
+        let index = kinds.iter().position(|kind| *kind == current)?;
+        Some(kinds[(index + 1) % kinds.len()])
+    }
+
+    /// Shows a kind of picture. The lesson's own kind follows the lesson again.
+    pub(crate) fn choose_picture(&mut self, kind: MainPicture) {
+        let is_own = self.kind_of(self.own_picture()) == Some(kind);
+        (self.lesson.chosen_picture, self.section) = ((!is_own).then_some(kind), 0);
+    }
+
+    /// Returns the kind of picture that the screen draws for this one. All sections are one kind.
+    fn kind_of(&self, picture: MainPicture) -> Option<MainPicture> {
+        match picture {
+            MainPicture::Storage | MainPicture::Playground | MainPicture::Cluster => None,
+            MainPicture::Values if self.lesson.values.is_none() => Some(MainPicture::Messages),
+            MainPicture::Values | MainPicture::Messages => Some(picture),
+            MainPicture::Lag if self.has_followers() => Some(picture),
+            _ => Some(MainPicture::Protocol),
+        }
+    }
+
+    fn own_picture(&self) -> MainPicture {
         match self.pictured_scene() {
             _ if self.lesson.is_shown && self.is_at_start() => MainPicture::Cluster,
             Some(Scene {
@@ -224,17 +266,11 @@ impl Lab {
         self.prompt().map(|prompt| &prompt.playground).or(own)
     }
 
-    /// Returns whether the screen can switch between the values and the messages.
-    pub(crate) fn has_values(&self) -> bool {
-        self.lesson.is_shown
-            && self.picture() == MainPicture::Values
-            && self.lesson.values.is_some()
-    }
-
     /// Returns the values picture, if it is on the screen, with the part of it that is revealed.
     pub(crate) fn shown_values(&self) -> Option<(&ValuesView, Reveal)> {
         let view = self.lesson.values.as_deref();
-        let view = view.filter(|_| self.has_values() && !self.lesson.prefers_messages)?;
+        let view =
+            view.filter(|_| self.lesson.is_shown && self.picture() == MainPicture::Values)?;
         let now = When {
             event: EventId(self.view.events),
             at: self.view.now,

@@ -1,14 +1,15 @@
-//! The panel that charts each follower's lag over time. Each follower has a band of bars, and all
-//! bands use the same scale.
+//! The panel that charts each follower's lag over time, all on one scale.
 
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
-use seedbed_sim::Instant;
-use seedbed_view::view::bars::stacked_cell;
-use seedbed_view::view::{self, LagSeries};
+use seedbed_sim::Span;
+use seedbed_view::view::{self, LagSeries, SeriesUnit, Tone};
 
-use super::{Panel, PanelId, bars, scroll};
+use super::pictures::add_targets;
+use super::{Panel, PanelId, scroll};
 use crate::canvas::{Canvas, Target};
+use crate::figures::Detail;
+use crate::figures::charts::TimeChart;
+use crate::figures::charts::plot::{Chart, Follower, Layer};
 use crate::layout::{self, GUTTER};
 use crate::model::{Lab, LagUnit, Model};
 use crate::text;
@@ -39,10 +40,7 @@ fn aside(lab: &Lab) -> String {
     let (unit, most) = match lab.lag_unit {
         LagUnit::Entries => ("entries behind", most.to_string()),
         LagUnit::Bytes => ("bytes behind", view::bytes(most)),
-        LagUnit::Time => (
-            "time behind",
-            text::short(seedbed_sim::Span::from_nanos(most)),
-        ),
+        LagUnit::Time => ("time behind", text::short(Span::from_nanos(most))),
     };
     format!("{unit} · full height {most} · crosses mean down")
 }
@@ -61,101 +59,68 @@ fn band_rows(area: Rect) -> usize {
     usize::from(area.height.saturating_sub(1).max(1))
 }
 
-fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+/// Returns a lesson's chart of the whole run, once that is known.
+pub(super) fn of_lesson(lab: &Lab) -> Option<TimeChart<'_>> {
+    let run = lab
+        .lesson
+        .chronicle
+        .as_ref()
+        .filter(|_| lab.lesson.is_shown)?;
+    let (lanes, callouts) = (&run.lag_lanes, &run.callouts);
+    Some(TimeChart::of_series(
+        &run.backlogs,
+        lanes,
+        callouts,
+        lab.view.now,
+        Detail::Lesson,
+    ))
+}
+
+fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     let series = matching(lab);
     if series.is_empty() {
         return canvas.text(area, 0, "No followers.", Tint::Dim);
     }
-    let bands = series.len().min(band_rows(area));
-    let first = scroll(lab, PanelId::Lag, series.len(), bands);
-    let (most, mut rest) = (largest(lab), area);
-    for one in &series[first..first + bands] {
-        let band;
-        (band, rest) = layout::split_top(rest, (band_rows(area) / bands) as u16);
-        draw_band(model, lab, one, most, band, canvas);
-        canvas.targets.push((band, Target::Node(one.node.index())));
-    }
+    let count = series.len().min(band_rows(area));
+    let first = scroll(lab, PanelId::Lag, series.len(), count);
+    let (highest, window) = (largest(lab), lab.view.window);
+    let chart = |series: &&LagSeries| Chart {
+        heading: series.name.clone(),
+        layers: vec![Layer {
+            name: String::new(),
+            tone: Tone::Plain,
+            values: values(series, lab.lag_unit),
+        }],
+        highest,
+        unit: match lab.lag_unit {
+            LagUnit::Time => SeriesUnit::Nanoseconds,
+            LagUnit::Entries | LagUnit::Bytes => SeriesUnit::Count,
+        },
+        follower: Some(Follower {
+            node: series.node,
+            lag: latest(lab, series),
+        }),
+    };
+    // A search keeps only the followers that it finds.
+    let is_searched = !PanelId::Lag.pattern(lab).is_empty();
+    let chronicle = lab.lesson.chronicle.as_ref().filter(|_| !is_searched);
+    let figure = TimeChart {
+        charts: series[first..first + count].iter().map(chart).collect(),
+        interval_count: window.columns.into(),
+        period: window.from..window.to,
+        states: Vec::new(),
+        lanes: chronicle.map_or(&[], |run| &run.lag_lanes),
+        callouts: &[],
+        gutter: GUTTER.into(),
+        now: lab.view.now,
+        detail: Detail::Panel,
+    };
+    add_targets(figure.draw(canvas.theme, area, canvas.buffer), canvas);
     let plot = layout::indented(area, GUTTER);
-    if plot.width > 0 && plot.height > 1 {
-        draw_axis(lab, layout::row(plot, plot.height - 1), canvas);
-        canvas.targets.push((
-            plot,
-            Target::Period(lab.view.window.from, lab.view.window.to),
-        ));
-    }
-    canvas.more(area, first..first + bands, series.len());
-}
-
-fn draw_band(
-    model: &Model,
-    lab: &Lab,
-    series: &LagSeries,
-    most: u64,
-    band: Rect,
-    canvas: &mut Canvas<'_>,
-) {
-    let style = |tint| model.theme.style(tint);
-    // Leave a one-line gap between bands if there is room.
-    let rows = if band.height > 2 {
-        band.height - 1
-    } else {
-        band.height
-    };
-    let columns = usize::from(band.width.saturating_sub(GUTTER));
-    let values = values(series, lab.lag_unit);
-    let reached = reached(lab, values.len());
-    let latest = latest(lab, series);
-    for row in 0..rows {
-        let bottom = row + 1 == rows;
-        let label = match (rows, bottom) {
-            (1, _) => {
-                let room = usize::from(GUTTER).saturating_sub(text::width(&latest) + 2);
-                format!("{} {latest}", text::left(&series.name, room))
-            }
-            (_, true) => format!("  now {latest}"),
-            _ if row == 0 => series.name.clone(),
-            _ => String::new(),
-        };
-        let mut spans = vec![Span::styled(
-            text::left(&label, usize::from(GUTTER)),
-            style(Tint::Plain),
-        )];
-        for (column, value) in values.iter().take(columns).enumerate() {
-            spans.push(match value {
-                Some(0) if bottom => Span::styled("·", style(Tint::Dim)),
-                Some(value) => {
-                    Span::styled(stacked_cell(*value, most, row, rows), style(Tint::Accent))
-                }
-                None if bottom && column < reached => Span::styled("×", style(Tint::Bad)),
-                None => Span::raw(" "),
-            });
-        }
-        canvas.put(band, row, &Line::from(spans));
-    }
-}
-
-/// Draws the time axis, with a marker at the current time or an arrow pointing towards it.
-fn draw_axis(lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
-    let (from, to, now) = (lab.view.window.from, lab.view.window.to, lab.view.now);
-    let column = bars::place(
-        now.max(from).since(from).as_nanos(),
-        to.since(from).as_nanos(),
-        line.width,
-    );
-    let ends = [from, to].map(|at| text::short(at.since(Instant::ZERO)));
-    let axis = bars::axis(
-        line.width,
-        ' ',
-        [Some(&ends[0]), None, Some(&ends[1])],
-        column,
-    );
-    canvas.text(line, 0, &axis, Tint::Dim);
-    let mark = match now {
-        _ if now < from => "←",
-        _ if now > to => "→",
-        _ => "▲",
-    };
-    canvas.glyph(line.x + column, line.y, mark, Tint::Accent);
+    canvas
+        .targets
+        .push((plot, Target::Period(window.from, window.to)));
+    canvas.more(area, first..first + count, series.len());
 }
 
 /// Returns one value per column, in the selected unit.
@@ -163,11 +128,7 @@ fn values(series: &LagSeries, unit: LagUnit) -> Vec<Option<u64>> {
     match unit {
         LagUnit::Entries => series.entries.clone(),
         LagUnit::Bytes => series.bytes.clone(),
-        LagUnit::Time => series
-            .time
-            .iter()
-            .map(|t| t.map(seedbed_sim::Span::as_nanos))
-            .collect(),
+        LagUnit::Time => series.time.iter().map(|t| t.map(Span::as_nanos)).collect(),
     }
 }
 
@@ -178,20 +139,6 @@ fn largest(lab: &Lab) -> u64 {
         .iter()
         .flat_map(|series| values(series, lab.lag_unit));
     all.flatten().max().unwrap_or(0)
-}
-
-/// Returns the number of chart columns that the run has reached.
-fn reached(lab: &Lab, columns: usize) -> usize {
-    let (from, to) = (lab.view.window.from, lab.view.window.to);
-    if lab.view.now < from {
-        return 0;
-    }
-    let columns = u16::try_from(columns).unwrap_or(u16::MAX);
-    usize::from(bars::place(
-        lab.view.now.since(from).as_nanos(),
-        to.since(from).as_nanos(),
-        columns,
-    )) + 1
 }
 
 /// Formats the follower's current lag.

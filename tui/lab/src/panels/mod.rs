@@ -7,9 +7,7 @@
 //! key in the registry of actions, and a row in [`layout`].
 
 mod anomalies;
-pub mod bars;
 mod boxes;
-mod charts;
 mod components;
 mod in_flight;
 mod lag;
@@ -24,9 +22,9 @@ mod timeline;
 mod trace;
 
 pub(crate) use anomalies::selected_line as selected_anomaly_line;
-pub(crate) use charts::marks_harm;
 pub use in_flight::matching as matching_messages;
 pub use nodes::matching as matching_nodes;
+pub(crate) use sections::count as section_count;
 pub(crate) use storage::TWO_STORES;
 pub use storage::stores;
 
@@ -34,7 +32,8 @@ use ratatui::layout::Rect;
 
 use crate::actions::{Action, PanelAction};
 use crate::canvas::Canvas;
-use crate::figures::engine;
+use crate::figures::section::Figure;
+use crate::figures::{Detail, engine};
 use crate::layout;
 use crate::model::{Lab, Model};
 use crate::text::{self, Pattern};
@@ -141,12 +140,10 @@ pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Can
             canvas.buffer,
         );
     }
-    // A lesson's chart has its own headings.
-    if let Some(chart) = charts::Chart::of(id, lab) {
-        return chart.draw(frame, canvas);
-    }
-    if id == PanelId::Sections && sections::has_own_heading(lab) {
-        return (id.panel().draw)(model, lab, frame, canvas);
+    // A lesson's figure has its own heading, except for the partitions.
+    match lesson_figure(id, lab) {
+        None | Some(Figure::Partitions(_)) => {}
+        Some(figure) => return figure.draw(canvas.theme, Detail::Lesson, frame, canvas.buffer),
     }
     let panel = id.panel();
     let own_title = sections::title(lab).filter(|_| id == PanelId::Sections);
@@ -177,6 +174,20 @@ pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Can
     if !area.is_empty() {
         (panel.draw)(model, lab, area, canvas);
     }
+}
+
+/// Returns the figure that stands for a panel on a lesson's screen.
+fn lesson_figure(id: PanelId, lab: &Lab) -> Option<Figure<'_>> {
+    match id {
+        PanelId::Lag => lag::of_lesson(lab).map(Figure::Series),
+        PanelId::Sections => sections::lesson_figure(lab),
+        _ => None,
+    }
+}
+
+/// Returns whether the lesson's figure marks harm where it happens.
+pub(crate) fn marks_harm(lab: &Lab) -> bool {
+    lesson_figure(lab.focus, lab).is_some_and(|figure| figure.marks_harm())
 }
 
 /// Returns the first line to show so that the selected line is visible within `room` lines.

@@ -105,7 +105,7 @@ fn selection(lab: &Lab) -> String {
     format!("selected: {}", lab.selected_node().name)
 }
 
-fn add_targets(hits: Vec<(Rect, Hit)>, canvas: &mut Canvas<'_>) {
+pub(super) fn add_targets(hits: Vec<(Rect, Hit)>, canvas: &mut Canvas<'_>) {
     let target = |hit| match hit {
         Hit::Node(node) => Target::Node(node.index()),
         Hit::Event(event) => Target::Event(event),

@@ -1,15 +1,16 @@
 //! The panel that shows a protocol family's sections, such as quorums, conflicts, versions, logs or
 //! a hash ring.
 //!
-//! The frame shows the title of the first section, and `b` moves the next section to the top. If
-//! the first section is a table, it is truncated to the panel's height so that its latest rows stay
-//! visible during playback. Scrolling or zooming shows all of its rows.
+//! The frame shows the title of the first section, and `b` moves the next section to the top. That
+//! section shows its figure if there is room, and below it its table or its rows of boxes. A table is
+//! truncated to the panel's height so that its latest rows stay visible during playback. Scrolling or
+//! zooming shows all of its rows.
 
+use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_ordered::SortSlice;
 use seedbed_text::words::counted;
-use seedbed_view::view::drawings::Drawing;
 use seedbed_view::view::{
     Columns, PlacesView, ProtocolSection, RowView, SectionKind, SectionView, TableCell, TableLines,
     Tone,
@@ -18,8 +19,9 @@ use seedbed_view::view::{
 use super::boxes::{self, Label};
 use super::components;
 use super::{Panel, PanelId, scroll};
-use crate::canvas::Canvas;
-use crate::figures::drawings;
+use crate::canvas::{self, Canvas};
+use crate::figures::Detail;
+use crate::figures::section::{Figure, Run};
 use crate::model::{Lab, List, Model};
 use crate::theme::Tint;
 use crate::{layout, text};
@@ -32,7 +34,7 @@ pub(super) const PANEL: Panel = Panel {
         vec![
             (
                 "[2 x=1]",
-                "a log entry with its epoch; a long log has only the digits",
+                "in a low panel, a log entry with its epoch; a long log has only digits",
             ),
             (
                 "n, w, r",
@@ -67,44 +69,50 @@ pub(super) const PANEL: Panel = Panel {
 const NAME_MAX: usize = 24;
 const NAME_MIN: usize = 16;
 
-/// The number of lines that a first section which can grow gets before any other is shown.
-const FIRST_LINES_MIN: usize = 9;
 /// A later section that would show fewer lines than this starts below the panel's edge.
 const GLIMPSE_LINES_MIN: usize = 5;
+/// The fewest lines that a figure leaves to the table below it.
+const TABLE_LINES_MIN: usize = 4;
 
 /// Returns the title of the first section shown, if there is one.
 pub(super) fn title(lab: &Lab) -> Option<&str> {
     in_order(lab).next().map(|section| &*section.title)
 }
 
-/// Returns the first section shown, if there is one.
-pub(super) fn first(lab: &Lab) -> Option<&ProtocolSection> {
-    in_order(lab).next()
+/// Returns the number of sections through which `b` goes.
+pub(crate) fn count(lab: &Lab) -> usize {
+    in_order(lab).count()
 }
 
 fn aside(lab: &Lab) -> String {
-    let summary = match drawing(lab) {
-        Some(Drawing::Partitions(view)) => &view.caption,
-        _ => in_order(lab).next().map_or("", |section| &section.summary),
+    let summary = |section| {
+        let caption = figure(lab, section).and_then(|figure| figure.caption());
+        caption.unwrap_or_else(|| section.summary.clone())
     };
-    match in_order(lab).nth(1).filter(|_| !lab.lesson.is_shown) {
+    let summary = in_order(lab).next().map(summary).unwrap_or_default();
+    match others(lab).next() {
         Some(next) => format!("{summary} · b: {}", next.title),
-        None => summary.to_owned(),
+        None => summary,
     }
 }
 
-/// Returns the picture that a lesson shows instead of the first section.
-fn drawing(lab: &Lab) -> Option<&Drawing> {
-    let section = in_order(lab).next().filter(|_| lab.lesson.is_shown)?;
-    section.drawing.as_ref()
+fn figure<'a>(lab: &'a Lab, section: &'a ProtocolSection) -> Option<Figure<'a>> {
+    let run = Run {
+        now: lab.view.now,
+        last_sections: &lab.lesson.last_sections,
+        chronicle: lab.lesson.chronicle.as_ref(),
+    };
+    let detail = if lab.lesson.is_shown {
+        Detail::Lesson
+    } else {
+        Detail::Panel
+    };
+    Figure::of(section, run, detail)
 }
 
-/// Returns whether a lesson's picture writes its own first line, instead of the section's summary.
-pub(super) fn has_own_heading(lab: &Lab) -> bool {
-    matches!(
-        drawing(lab),
-        Some(Drawing::Logs(_) | Drawing::Quorums(_) | Drawing::Versions(_))
-    )
+/// Returns the figure of the first section, if a lesson shows it.
+pub(super) fn lesson_figure(lab: &Lab) -> Option<Figure<'_>> {
+    figure(lab, in_order(lab).next().filter(|_| lab.lesson.is_shown)?)
 }
 
 /// Returns the sections, starting with the selected one.
@@ -156,8 +164,8 @@ fn is_measurement(section: &ProtocolSection) -> bool {
 }
 
 fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
-    if let Some(drawing) = drawing(lab) {
-        return drawings::draw(canvas.theme, drawing, area, canvas.buffer);
+    if let Some(figure) = lesson_figure(lab) {
+        return figure.draw(canvas.theme, Detail::Lesson, area, canvas.buffer);
     }
     components::draw(lab, area, canvas);
     let area = components::rest(lab, area);
@@ -171,9 +179,20 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     };
     // A lesson has no frame for the notes, so they get its last line.
     let area = layout::split_top(area, area.height.saturating_sub(lab.lesson.is_shown.into())).0;
-    let is_chart = is_measurement(section) || matches!(section.kind, SectionKind::Chart(_));
-    if !is_chart && !lab.zoomed && *lab.list(PanelId::Sections) == List::default() {
-        return draw_cut(model, lab, section, area, canvas);
+    let is_table = matches!(
+        section.kind,
+        SectionKind::Table(_) | SectionKind::Quorums(_) | SectionKind::Versions(_)
+    );
+    if is_table && !lab.zoomed && *lab.list(PanelId::Sections) == List::default() {
+        let figure = figure(lab, section);
+        let lines = figure
+            .as_ref()
+            .and_then(|figure| figure_height(figure, area.height.into()));
+        let (top, rest) = layout::split_top(area, lines.unwrap_or(0) as u16);
+        if let Some(figure) = figure.filter(|_| lines.is_some()) {
+            figure.draw(canvas.theme, Detail::Panel, top, canvas.buffer);
+        }
+        return draw_cut(model, lab, section, rest, canvas);
     }
     let (lines, room) = (lines(model, lab, area), usize::from(area.height));
     let first = scroll(lab, PanelId::Sections, lines.len(), room);
@@ -181,6 +200,18 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         canvas.put(area, row, line);
     }
     canvas.more(area, first..first + room, lines.len());
+}
+
+/// Returns the height of a figure in a section that has `room` lines, unless its table is better.
+fn figure_height(figure: &Figure<'_>, room: usize) -> Option<usize> {
+    let least = figure.lines_min();
+    match figure {
+        // Their tables are only summaries, so the panel scrolls if it must.
+        Figure::Series(_) => Some(least.max(room * 2 / 3)),
+        Figure::Distribution(_) => Some(least.max(room)),
+        Figure::Logs(_) => (least <= room).then_some(room),
+        _ => (least + TABLE_LINES_MIN <= room).then(|| least.max(room / 2)),
+    }
 }
 
 /// Draws as many rows of a table as fit, followed by any sections that fit entirely. Notes that do
@@ -231,19 +262,16 @@ fn draw_cut(
 /// Returns the lines of all sections, filtered by the search.
 fn lines(model: &Model, lab: &Lab, area: Rect) -> Vec<Line<'static>> {
     let (width, height) = (usize::from(area.width), usize::from(area.height));
+    let pattern = PanelId::Sections.pattern(lab);
     let others = Vec::from_iter(others(lab).flat_map(|it| titled_lines(model, lab, it, width)));
-    // The first section shares the panel only if the others leave it enough room.
-    let room = match height.saturating_sub(others.len()) {
-        rest if rest >= FIRST_LINES_MIN => rest,
-        _ => height,
-    };
+    // A search applies to text. Otherwise, a figure has the panel to itself, so that it stays put.
+    let room = if pattern.is_empty() { height } else { 0 };
     let first = in_order(lab).next();
     let mut lines = first.map_or(Vec::new(), |it| section_lines(model, lab, it, width, room));
     if lines.len() + others.len() > height && lines.len() + GLIMPSE_LINES_MIN > height {
         lines.resize(lines.len().max(height), Line::default());
     }
     lines.extend(others);
-    let pattern = PanelId::Sections.pattern(lab);
     lines.retain(|line| pattern.is_empty() || pattern.matches(&[&line.to_string()]));
     lines
 }
@@ -264,7 +292,7 @@ fn titled_lines(
     lines
 }
 
-/// Returns a section's lines. Time series and distributions grow to fill `height` lines.
+/// Returns a section's lines. Its figure grows to fill `height` lines.
 fn section_lines(
     model: &Model,
     lab: &Lab,
@@ -272,47 +300,32 @@ fn section_lines(
     width: usize,
     height: usize,
 ) -> Vec<Line<'static>> {
-    // Once the run has begun, the rest of it is shown too, so that scales and rows do not change.
-    // In a lesson, that would give the answer away.
-    let last = lab
-        .lesson
-        .last_sections
-        .iter()
-        .find(|it| it.title == section.title);
-    let whole = last.filter(|_| !lab.is_at_start() && !lab.lesson.is_shown);
-    let shown = whole.unwrap_or(section);
-    let mut notes = shown.notes.clone();
-    match (&section.kind, &shown.kind) {
-        (_, SectionKind::Series(series)) => {
-            let notes = note_lines(model, &[series.legend(), notes].concat(), width);
-            let height = height.saturating_sub(notes.len());
-            let bars = match whole {
-                Some(_) => series.lines_at(lab.view.now, width, height, &text::width),
-                None => series.lines(width, height, &text::width),
-            };
-            return [table_lines(model, bars), notes].concat();
-        }
-        (SectionKind::Distribution(so_far), SectionKind::Distribution(view)) => {
-            if so_far != view {
-                notes.push("grey: still to come".to_owned());
+    let mut lines = Vec::new();
+    if let Some(figure) = figure(lab, section) {
+        // The figures of logs and distributions say all that their text forms do.
+        let notes = match &figure {
+            Figure::Logs(view) => Some(note_lines(model, &Vec::from_iter(view.parked()), width)),
+            Figure::Distribution(_) => Some(Vec::new()),
+            _ => None,
+        };
+        let room = height.saturating_sub(notes.as_ref().map_or(0, Vec::len));
+        if let Some(height) = figure_height(&figure, room) {
+            let mut buffer = Buffer::empty(Rect::new(0, 0, width as u16, height as u16));
+            buffer.set_style(buffer.area, model.theme.background());
+            figure.draw(model.theme, Detail::Panel, buffer.area, &mut buffer);
+            lines = canvas::to_lines(&buffer);
+            if let Some(notes) = notes {
+                return [lines, notes].concat();
             }
-            let notes = note_lines(model, &notes, width);
-            let bars = view.lines_after(so_far, width, height.saturating_sub(notes.len()));
-            return [table_lines(model, bars), notes].concat();
         }
-        _ => {}
     }
     let table = lay_out(section, width, usize::MAX);
-    let notes = note_lines(
-        model,
-        &section.footnotes(table.lines.iter().flatten()),
-        width,
-    );
-    let mut lines = match &section.kind {
-        SectionKind::Chart(chart) => chart_lines(model, chart, width),
-        _ => table_lines(model, table),
-    };
-    lines.extend(notes);
+    let notes = section.footnotes(table.lines.iter().flatten());
+    lines.extend(match section.to_chart() {
+        Some(chart) => chart_lines(model, &chart, width),
+        None => table_lines(model, table),
+    });
+    lines.extend(note_lines(model, &notes, width));
     lines
 }
 

@@ -7,7 +7,7 @@ use seedbed_sim::Instant;
 use seedbed_view::view::FaultView;
 
 use super::leaders::{self, DEPOSED};
-use super::{Panel, PanelId, bars, scroll};
+use super::{Panel, PanelId, scroll};
 use crate::canvas::{Canvas, Target};
 use crate::layout::{self, GUTTER};
 use crate::model::{Lab, Model};
@@ -186,7 +186,9 @@ fn draw_marks(lab: &Lab, plot: Rect, canvas: &mut Canvas<'_>) {
 }
 
 pub(super) fn place(lab: &Lab, at: Instant, columns: u16) -> usize {
-    usize::from(bars::place(at.as_nanos(), lab.end().as_nanos(), columns))
+    let column =
+        u128::from(at.as_nanos()) * u128::from(columns) / u128::from(lab.end().as_nanos().max(1));
+    column.min(columns.saturating_sub(1).into()) as usize
 }
 
 pub(super) fn label(model: &Model, name: &str) -> Span<'static> {

@@ -96,7 +96,7 @@ fn n_moves_and_suggestions_show_their_effects_in_the_other_half_of_the_catalog()
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn the_main_picture_comes_first_and_gets_most_of_the_room() {
     for (name, panel, words) in [
-        ("load/open-and-closed", PanelId::Sections, "▲p99"),
+        ("load/open-and-closed", PanelId::Sections, "p99"),
         ("load/shared-store", PanelId::Sections, "goodput"),
         ("storage/b-tree-and-lsm-tree", PanelId::Storage, "leaves"),
         ("lag/parallel-apply", PanelId::Lag, "one-worker"),
@@ -123,7 +123,7 @@ fn a_file_chooses_its_question_and_its_picture() {
     let variant = Variant::parse("mine.toml", &text).unwrap();
     driver.host.open(variant, 1, None);
     driver.shows("Where is it?").type_keys("n");
-    assert!(driver.focused().contains("[1 55555=Sounds good!]"));
+    assert!(driver.focused().contains(" 55555=Sounds good! "));
 }
 
 #[test]
@@ -273,9 +273,10 @@ fn the_effects_are_shown_even_if_the_original_never_ran_to_its_end() {
 #[test]
 fn the_pictures_show_indexes_load_offsets_versions_and_doubt() {
     for (name, millis, keys, words) in [
-        ("partitions/ghost-entries", 202, "", "191 (ghost)"),
-        ("ddia/6-4", 100, "", "each node indexes its own rows"),
-        ("partitions/hot-key", 1_000, "", "Load by node"),
+        ("partitions/ghost-entries", 202, "b", "191 (ghost)"),
+        ("partitions/ghost-entries", 202, "", "191 not removed yet"),
+        ("ddia/6-4", 100, "b", "each node indexes its own rows"),
+        ("partitions/hot-key", 1_000, "", "✗ hot: "),
         (
             "broker/poison-record",
             2_000,

@@ -13,6 +13,14 @@ pub(super) fn lesson(name: &str, size: Size) -> TestDriver {
     driver
 }
 
+/// Opens a user's own file at its question.
+pub(super) fn own_file(text: &str, size: Size) -> TestDriver {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("own.toml");
+    std::fs::write(&path, text).unwrap();
+    lesson(path.to_str().unwrap(), size)
+}
+
 pub(super) fn at_answer(mut driver: TestDriver) -> TestDriver {
     driver.host.show_moment(None).unwrap();
     driver.host.finish();

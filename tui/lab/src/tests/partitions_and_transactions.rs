@@ -1,7 +1,7 @@
 //! Tests that the answers of lessons on partitions and transactions show their evidence.
 
 use super::SMALL;
-use super::lesson_steps::answer;
+use super::lesson_steps::{answer, at_answer, own_file};
 use crate::layout::Size;
 
 #[test]
@@ -27,6 +27,31 @@ fn a_fenced_owner_loses_an_acknowledged_write_at_any_size() {
     for (width, height) in [(80, 24), (120, 40), (60, 16)] {
         answer("partitions/lost-hand-over", Size { width, height }).shows("✗ two owners");
     }
+}
+
+#[test]
+fn repeated_moves_are_no_share_of_the_keys_and_keep_the_mark_of_two_owners() {
+    let text = r#"
+schema = 1
+title = "Moves with loss"
+duration = "3s"
+network.delay = { distribution = "uniform", low = "2ms", high = "12ms" }
+service = [{ name = "master", kind = "master", timeout = "200ms" }]
+nemesis = [{ faults = ["loss", "cut"], rate_per_minute = 300, lasts = "300ms" }]
+load = [{ name = "user", kind = "closed", clients = 4, think = "20ms", keys = { count = 12 } }]
+[cluster]
+protocol = "partitioned"
+replicas = 3
+placement = "fixed"
+partitions = 6
+rebalance = "random"
+hand_over = "resume-on-timeout"
+"#;
+    at_answer(own_file(text, SMALL))
+        .shows("moves of partitions so far")
+        .hides("of the 12 keys")
+        .shows("✗ two owners of p");
+    answer("partitions/mod-n", SMALL).shows("9 partitions have moved, with 1");
 }
 
 #[test]

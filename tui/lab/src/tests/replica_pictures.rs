@@ -1,7 +1,7 @@
-//! The pictures of quorums, logs and versions in lessons.
+//! The pictures of quorums, logs and versions in lessons and panels.
 
-use super::SMALL;
-use super::lesson_steps::answer;
+use super::lesson_steps::{answer, at_answer, own_file};
+use super::{LARGE, SMALL, TestDriver};
 use crate::layout::Size;
 
 #[test]
@@ -36,6 +36,35 @@ fn the_graph_of_versions_says_what_each_writer_had_seen() {
     let mut driver = answer("ddia/5-13", SMALL);
     driver.shows("had seen 2 and 3").shows("replaced by 5");
     assert_eq!(driver.screen().matches("kept as a sibling").count(), 2);
+}
+
+#[test]
+fn b_reaches_the_quorum_of_a_file_without_a_lesson() {
+    let text = r#"
+schema = 1
+title = "A write and a read"
+duration = "100ms"
+cluster = { protocol = "leaderless", replicas = 3 }
+load = [{ name = "user", kind = "closed", clients = 1, think = "20ms", keys = { count = 1 } }]
+"#;
+    let mut driver = at_answer(own_file(text, SMALL));
+    driver.hides("writes wait for 2").type_keys("bb");
+    driver.shows("3 replicas · writes wait for 2");
+}
+
+#[test]
+fn a_panel_shows_the_lessons_figure_above_its_table_if_it_has_room() {
+    for (name, millis, figure, table) in [
+        ("ddia/5-10", 950, "✓ in both quorums", "→ repaired"),
+        ("ddia/5-13", 90, "had seen 2 and 3", "client-1 at 70 ms"),
+    ] {
+        TestDriver::at(name, millis, LARGE)
+            .shows(figure)
+            .shows(table);
+        TestDriver::at(name, millis, SMALL)
+            .hides(figure)
+            .shows(table);
+    }
 }
 
 #[test]

@@ -52,7 +52,6 @@ fn tides() -> SectionView {
         marks: vec![MarkView {
             at: 5,
             words: "spring tide".to_owned(),
-            is_commit: false,
         }],
         focus: Some(5),
         bars: BarsView {

@@ -214,12 +214,14 @@ fn leaders_that_differ_at_the_end_never_agree() {
 }
 
 #[test]
-fn b_switches_to_the_messages_and_back() {
+fn b_goes_through_the_other_pictures_and_back() {
     let mut driver = answer("ddia/5-3", SMALL);
     let values = picture(driver.shows(AXIS));
     driver.type_keys("b").hides(AXIS).shows("Answer");
     assert!(driver.lab().shown_values().is_none());
     assert!(picture(&driver).contains("put"));
+    driver.type_keys("b").shows("log entries behind the leader");
+    driver.type_keys("b").shows("an epoch is one leader's term");
     assert_eq!(picture(driver.type_keys("b")), values);
 }
 

@@ -56,7 +56,15 @@ pub(super) fn act(model: &mut Model, action: PanelAction) -> Reaction {
         PanelAction::Zoom => lab.zoomed = !lab.zoomed,
         PanelAction::NextNode => lab.node = (lab.node + 1) % nodes,
         PanelAction::PreviousNode => lab.node = (lab.node + nodes - 1) % nodes,
-        PanelAction::Beside if lab.has_values() => lab.lesson.prefers_messages ^= true,
+        PanelAction::Beside if lab.next_picture().is_some() => {
+            // Each section is a picture of its own.
+            lab.section += 1;
+            let is_last =
+                lab.focus != PanelId::Sections || lab.section >= panels::section_count(lab);
+            if let Some(kind) = lab.next_picture().filter(|_| is_last) {
+                lab.choose_picture(kind);
+            }
+        }
         PanelAction::Beside if lab.focus == PanelId::Sections || shows_only_sections => {
             lab.section += 1;
             lab.list_mut(PanelId::Sections).cursor = None;

@@ -48,7 +48,6 @@ pub(super) struct Moved {
     pub(super) range: Range,
     pub(super) from: NodeId,
     pub(super) to: NodeId,
-    pub(super) keys: u64,
 }
 
 impl Activity {
@@ -97,12 +96,11 @@ impl Activity {
                 (Sign::Routine, format!("sends {rows}"))
             }
             Note::Froze { .. } => (Sign::Routine, "freezes writes".into()),
-            Note::HandedOver { range, to, keys } => {
+            Note::HandedOver { range, to, .. } => {
                 self.moves.push_back(Moved {
                     range: range.clone(),
                     from: node,
                     to: *to,
-                    keys: *keys,
                 });
                 // A node stops when its last handler starts, but that handler's notes follow.
                 let place = self

@@ -4,7 +4,8 @@ use seedbed_ordered::SortedSet;
 use seedbed_partitioning::{Index, Partition, Placement, Range};
 use seedbed_sim::{NodeId, NodeState};
 use seedbed_text::words::plural;
-use seedbed_view::view::drawings::partitions::{Block, NodeBox, PartitionsDrawing};
+use seedbed_view::view::SectionView;
+use seedbed_view::view::drawings::partitions::{Block, NodeBox, PartitionsView};
 use seedbed_view::view::marks::{Mark, Sign};
 
 use super::activity::{Activity, Served};
@@ -39,7 +40,8 @@ pub(super) fn view(
     state: &State<'_>,
     claims: &[Claim<'_>],
     activity: &Activity,
-) -> PartitionsDrawing {
+    ranges: SectionView,
+) -> PartitionsView {
     let (settings, shown) = (settings(state), requests::latest(state));
     let (initial, last) = (settings.initial_map(), shown.last());
     let builder = Builder {
@@ -63,13 +65,14 @@ pub(super) fn view(
     let is_busy =
         latest.is_some_and(|last| state.now.since(last.invoked_at).as_nanos() < IDLE_NANOS);
     let has_load = is_busy && shown.is_empty() && activity.served.len() >= LOAD_MIN;
-    PartitionsDrawing {
+    PartitionsView {
         caption: caption(state),
         requests: requests::lines(&shown, activity, state),
         reach: format!("asks {asked_count} of {partitions}"),
         nodes,
         load_total: if has_load { activity.served.len() } else { 0 },
         moves: builder.moves(),
+        ranges,
     }
 }
 
@@ -238,20 +241,42 @@ impl Builder<'_> {
         Some(vec![Sign::Harm.mark(first), Sign::Routine.mark(second)])
     }
 
-    /// Returns the steps of the first move, or the total of several.
+    /// Returns the steps of the first move or the total of several, and any harm that a move did.
     fn moves(&self) -> Vec<Mark> {
-        let moves = &self.activity.moves;
-        if moves.len() < 2 {
-            return self.activity.steps.iter().cloned().collect();
+        let mut marks = match self.activity.moves.len() {
+            0 | 1 => self.activity.steps.iter().cloned().collect(),
+            _ => vec![Sign::Routine.mark(self.total_of_moves())],
+        };
+        let is_marked = marks.iter().any(|mark| mark.sign == Sign::Harm);
+        if let Some(dropped) = self.activity.dropped.as_ref().filter(|_| !is_marked) {
+            let (range, node) = (self.name(&dropped.range), self.state.name(dropped.node));
+            let words = format!("two owners of {range}: {node} dropped its writes");
+            marks.push(Sign::Harm.mark(words));
         }
-        let moved: u64 = moves.iter().map(|moved| moved.keys).sum();
-        let stored: u64 = self.claims.iter().map(|claim| claim.usage.keys).sum();
-        let mut words = format!("{} partitions have moved", moves.len());
-        // A range that splits can move the same keys several times.
-        if !settings(self.state).placement.is_dynamic() {
-            words += &format!(", with {moved} of the {stored} keys");
+        marks
+    }
+
+    /// Counts the moves. They are a share of all keys only if no key has moved twice, and every key
+    /// has one owner that runs.
+    fn total_of_moves(&self) -> String {
+        let (state, moves) = (self.state, &self.activity.moves);
+        let starts = SortedSet::from_iter(moves.iter().map(|moved| &moved.range.from));
+        if starts.len() < moves.len()
+            || settings(state).placement.is_dynamic()
+            || self.claims.iter().any(|claim| claim.is_disputed)
+            || state.replicas().any(|node| state.is_down(node))
+        {
+            return format!("{} moves of partitions so far", moves.len());
         }
-        vec![Sign::Routine.mark(words)]
+        let (mut moved, mut stored) = (0, 0);
+        for claim in self.claims {
+            stored += claim.usage.keys;
+            if starts.contains(&&claim.partition.range.from) {
+                moved += claim.usage.keys;
+            }
+        }
+        let count = starts.len();
+        format!("{count} partitions have moved, with {moved} of the {stored} keys")
     }
 }
 

@@ -2,7 +2,7 @@
 //! the partitions. Both show what each node believes, so a range can appear with two owners.
 //!
 //! - `activity.rs` remembers the recent requests and the moves.
-//! - `drawing.rs` builds the picture for lessons, and `requests.rs` describes its requests.
+//! - `drawing.rs` builds the view of the nodes, and `requests.rs` describes its requests.
 //! - `index_entries.rs` reads the rows and the secondary index.
 
 mod activity;
@@ -18,7 +18,6 @@ use seedbed_ordered::SortedSet;
 use seedbed_partitioning::{Config, DataNode, Node, Note, Partition, Range, Settings, Usage};
 use seedbed_sim::NodeId;
 use seedbed_text::words::plural;
-use seedbed_view::view::drawings::Drawing;
 use seedbed_view::view::{
     BarsView, ColumnStyle, MarkView, PartKind, PartView, ProtocolSection, RowView, SectionKind,
     SectionView, TableCell, TableRow, TableView, Tone,
@@ -86,14 +85,16 @@ impl Recorder<Node> for RequestCounts {
 
     fn sections(&self, state: &State<'_>, key: &str) -> Vec<ProtocolSection> {
         let claims = claims(state);
-        let mut sections = Vec::from_iter(index_entries::section(state, settings(state)));
-        sections.push(self.chart(state, &claims, key).into());
-        // One picture shows both the index and the partitions.
-        let view = drawing::view(state, &claims, &self.activity);
-        for section in &mut sections {
-            section.drawing = Some(Drawing::Partitions(view.clone()));
-        }
-        sections.extend((!state.scenario.loads.is_empty()).then(|| self.load(state)));
+        let view = drawing::view(
+            state,
+            &claims,
+            &self.activity,
+            self.chart(state, &claims, key),
+        );
+        let (title, summary) = (view.ranges.title.clone(), view.ranges.aside.clone());
+        let partitions = ProtocolSection::new(title, summary, SectionKind::Partitions(view));
+        let mut sections = vec![partitions.with_reported(true)];
+        sections.extend(index_entries::section(state, settings(state)));
         sections.push(self.table(state, &claims));
         sections
     }
@@ -140,7 +141,6 @@ impl RequestCounts {
         let mark = (!key.is_empty()).then(|| MarkView {
             at: axis.middle(&settings(state).position(key.as_bytes())),
             words: words::plain(key.as_bytes(), words::VALUE_CHARS_MAX),
-            is_commit: false,
         });
         SectionView {
             title: "Partitions".to_owned(),
@@ -176,41 +176,6 @@ impl RequestCounts {
             Some(node) => plural(node.owned().map(|it| it.1.keys).sum(), "key"),
         };
         row(format!("{note}, {percent}% of requests"))
-    }
-
-    /// Shows each node's share of the requests as a bar, so that a hot spot stands out.
-    fn load(&self, state: &State<'_>) -> ProtocolSection {
-        let total: u64 = self.by_node.values().sum();
-        let row = |id: NodeId| {
-            let served = self.by_node.get(&id).copied().unwrap_or(0);
-            let note = plural(served, "request");
-            let bar = PartView {
-                kind: PartKind::Live,
-                size: served,
-                from: 0,
-                to: served * 1_000 / total.max(1),
-                label: String::new(),
-                words: note.clone(),
-            };
-            RowView {
-                name: state.name(id).to_owned(),
-                note,
-                parts: Vec::from_iter((served > 0).then_some(bar)),
-                may_go: false,
-            }
-        };
-        let owners = state.replicas();
-        let owners = owners.filter(|it| !settings(state).routers.contains(it));
-        let chart = SectionView {
-            title: "Load by node".to_owned(),
-            aside: "each node's share of all requests".to_owned(),
-            bars: BarsView {
-                rows: owners.map(row).collect(),
-                ..BarsView::default()
-            },
-            ..SectionView::default()
-        };
-        chart.into()
     }
 
     fn table(&self, state: &State<'_>, claims: &[Claim<'_>]) -> ProtocolSection {

@@ -1,4 +1,4 @@
-//! Builds a lesson's picture of a key's replicas, between the quorums of its latest requests.
+//! Builds the view of a key's replicas, between the quorums of its latest requests.
 
 use bytes::Bytes;
 use seedbed_base::kv::Operation;
@@ -6,9 +6,10 @@ use seedbed_leaderless::{Config, Conflicts, QuorumSizes};
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
 use seedbed_sim::{NodeId, Reason, Span};
 use seedbed_text::words::plural;
-use seedbed_view::view::drawings::quorums::{Answer, Quorum, QuorumsDrawing};
+use seedbed_view::view::drawings::quorums::{Answer, Quorum, QuorumsView};
 use seedbed_view::view::marks::{Mark, Sign};
 use seedbed_view::view::values::Datum;
+use seedbed_view::view::{SectionKind, TableView};
 
 use super::cells::{obstacle_text, operation_text, record_text, result_text};
 use super::request::{Obstacle, Request, RequestResult};
@@ -32,14 +33,16 @@ pub(super) struct Scene<'a> {
     pub(super) reads: Vec<&'a Request>,
 }
 
-/// Returns the picture of `key`, whose replicas are `owners`, unless it has too many nodes.
-pub(super) fn drawing(
+/// Returns the view of `key`, whose replicas are `owners`, or only the `table` of requests if the key
+/// has too many nodes to draw.
+pub(super) fn contents(
     log: &QuorumLog,
     key: &str,
     owners: &[NodeId],
     sizes: &QuorumSizes,
+    table: TableView,
     state: &State<'_>,
-) -> Option<QuorumsDrawing> {
+) -> SectionKind {
     let requests = log.requests.values().map(|request| &**request);
     let requests = Vec::from_iter(requests.filter(|request| request.is_from_client(state)));
     let of_key = Vec::from_iter(
@@ -74,7 +77,7 @@ pub(super) fn drawing(
     };
     let nodes = Vec::from_iter(state.replicas().filter(takes_part));
     if nodes.len() > NODES_MAX {
-        return None;
+        return SectionKind::Table(table);
     }
     let key = Bytes::copy_from_slice(key.as_bytes());
     #[rustfmt::skip]
@@ -88,7 +91,8 @@ pub(super) fn drawing(
         }
     };
     let ((w, write_level), (r, read_level)) = (&sizes.write, &sizes.read);
-    Some(QuorumsDrawing {
+    SectionKind::Quorums(QuorumsView {
+        requests: table,
         key: words::plain(&scene.key, VALUE_CHARS_MAX),
         sizes: format!(
             "{}{} · writes wait for {w}{}, reads for {r}{}",

@@ -16,7 +16,6 @@ mod coordinators;
 mod drawing;
 mod holdings;
 mod messages;
-mod overlap;
 mod request;
 mod table;
 
@@ -31,7 +30,6 @@ use seedbed_model::cluster::recorder::{Observed, Recorder, RunState, Step};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{EventId, Instant, NodeId};
 use seedbed_view::view::ProtocolSection;
-use seedbed_view::view::drawings::Drawing;
 
 use self::messages::number_of;
 use self::request::{CatchUp, Request, RequestResult};
@@ -184,21 +182,15 @@ impl Recorder<Node> for QuorumLog {
         let sizes = first.quorum_sizes(key.as_bytes());
         let writes = writes::recent_writes(state.history, key);
         let mut sections = versions::sections(state, key, &writes, &replicas_of);
-        let mut quorums = table::section(self, &sizes, state);
+        let owners = replicas_of(key.as_bytes());
+        let contents = |requests| drawing::contents(self, key, &owners, &sizes, requests, state);
+        let mut quorums = table::section(self, &sizes, &contents, state);
         // Quorums are meaningless with a single copy.
         let has_quorums = sizes.replicas.len() > 1;
         quorums.is_reported &= has_quorums;
-        let owners = replicas_of(key.as_bytes());
-        let drawing = drawing::drawing(self, key, &owners, &sizes, state).map(Drawing::Quorums);
-        let mut overlap = overlap::section(self, key, state);
-        if let Some(overlap) = &mut overlap {
-            overlap.drawing.clone_from(&drawing);
-        }
-        quorums.drawing = drawing;
         sections.insert(if has_quorums { 0 } else { sections.len() }, quorums);
         let key = (!key.is_empty()).then(|| (key, ring_position(key.as_bytes())));
         sections.push(ring::chart(state, key, &replicas_at).into());
-        sections.extend(overlap);
         sections
     }
 

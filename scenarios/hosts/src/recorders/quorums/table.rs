@@ -38,7 +38,13 @@ pub(super) fn has_cluster_per_site(state: &State<'_>) -> bool {
     matches!(state.config, Config::Replica(it) if it.settings.cluster_per_site)
 }
 
-pub(super) fn section(log: &QuorumLog, sizes: &QuorumSizes, state: &State<'_>) -> ProtocolSection {
+/// Returns the section whose `contents` hold the table.
+pub(super) fn section(
+    log: &QuorumLog,
+    sizes: &QuorumSizes,
+    contents: &dyn Fn(TableView) -> SectionKind,
+    state: &State<'_>,
+) -> ProtocolSection {
     let mut counts = log.dropped;
     log.requests.values().for_each(|it| counts.add(it));
     let total = (counts.reads + counts.writes) as usize;
@@ -69,7 +75,7 @@ pub(super) fn section(log: &QuorumLog, sizes: &QuorumSizes, state: &State<'_>) -
             plural((total - shown.len()) as u64, "request")
         ));
     }
-    ProtocolSection::new("Quorums", summary(sizes, state), SectionKind::Table(table))
+    ProtocolSection::new("Quorums", summary(sizes, state), contents(table))
         .with_legend(LEGEND)
         .with_notes(notes)
         .with_history(true)

@@ -6,8 +6,8 @@ use seedbed_text::words::plural;
 use super::super::canvas::{Anchor, Area, Canvas, Point, width};
 use super::super::picture::{MARGIN, TEXT_SIZE, WIDE};
 use super::LINE;
-use crate::view::distribution::{Axis, PERCENTILES};
-use crate::view::{Distribution, DistributionView, ticks};
+use crate::view::distribution::Axis;
+use crate::view::{Distribution, DistributionView, PERCENTILES, ticks};
 
 const LEFT: f64 = MARGIN + 20.0;
 const RIGHT: f64 = WIDE - LEFT;

@@ -2,7 +2,7 @@
 
 use super::super::canvas::{Anchor, Area, Canvas, Point, width, wrap};
 use super::super::picture::{MARGIN, TEXT_SIZE, WIDE};
-use crate::view::GraphView;
+use crate::view::drawings::versions::VersionsView;
 
 const LINE: f64 = 16.0;
 const PADDING: f64 = 8.0;
@@ -12,7 +12,7 @@ const ARROWS: f64 = 56.0;
 const LINES_MAX: usize = 4;
 
 /// Draws a graph starting at `top`, and returns the y coordinate of its bottom.
-pub fn draw(canvas: &mut Canvas, graph: &GraphView, top: f64) -> f64 {
+pub fn draw(canvas: &mut Canvas, graph: &VersionsView, top: f64) -> f64 {
     // A node's column is the length of the longest path to it.
     let mut columns: Vec<usize> = Vec::new();
     for node in &graph.nodes {

@@ -48,22 +48,20 @@ pub(super) fn draw(canvas: &mut Canvas, section: &ProtocolSection, top: f64) -> 
         canvas.text("quiet", at(left, y), Anchor::Start, &line);
     }
     canvas.end_line();
+    let table = section.to_table().unwrap_or_default();
     y = match &section.kind {
-        SectionKind::Table(table) => table::draw(canvas, table, y + 1.5 * LINE),
-        SectionKind::Components(_) => table::draw(
-            canvas,
-            &section.to_table().unwrap_or_default(),
-            y + 1.5 * LINE,
-        ),
-        SectionKind::Graph(graph) => return graph::draw(canvas, graph, y + LINE),
-        SectionKind::Chart(chart) => chart::draw(canvas, chart, y),
+        SectionKind::Versions(graph) => return graph::draw(canvas, graph, y + LINE),
         SectionKind::Series(view) => series::draw(canvas, view, y),
         SectionKind::Distribution(view) => distribution::draw(canvas, view, y),
         SectionKind::Storage(engines) => engines.iter().fold(y + LINE, |y, engine| {
             draw(canvas, &engine.to_chart().into(), y + LINE)
         }),
+        _ => match section.to_chart() {
+            Some(chart) => chart::draw(canvas, &chart, y),
+            None => table::draw(canvas, &table, y + 1.5 * LINE),
+        },
     };
-    let footnotes = section.footnotes(section.to_table().unwrap_or_default().cells());
+    let footnotes = section.footnotes(table.cells());
     if !footnotes.is_empty() {
         for line in wrap(&footnotes.join(" · "), TEXT_SIZE, WIDE - 2.0 * MARGIN) {
             canvas.text("quiet small", at(MARGIN, y), Anchor::Start, &line);
@@ -80,8 +78,8 @@ pub(super) fn description(section: &ProtocolSection) -> String {
     if !section.summary.is_empty() {
         words += &format!(": {}", section.summary);
     }
-    if let SectionKind::Chart(chart) = &section.kind {
-        words += &chart::description(chart);
+    if let Some(chart) = section.to_chart() {
+        words += &chart::description(&chart);
     }
     if let SectionKind::Storage(engines) = &section.kind {
         let engines = engines.iter().map(|it| description(&it.to_chart().into()));

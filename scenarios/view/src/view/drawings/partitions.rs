@@ -1,10 +1,11 @@
 //! The picture of a partitioned cluster: a box for each node, with a block for each partition.
 
+use crate::view::SectionView;
 use crate::view::marks::Mark;
 
 /// The nodes of a partitioned cluster at one moment, with the latest requests and moves.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PartitionsDrawing {
+pub struct PartitionsView {
     /// How keys are assigned to partitions.
     pub caption: String,
     /// The latest requests, oldest first.
@@ -17,6 +18,8 @@ pub struct PartitionsDrawing {
     pub load_total: usize,
     /// The steps of the only move, or a summary of several moves.
     pub moves: Vec<Mark>,
+    /// The ranges of all nodes on one axis, with each node's share of all requests.
+    pub ranges: SectionView,
 }
 
 /// A finished request.

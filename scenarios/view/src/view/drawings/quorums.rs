@@ -1,11 +1,12 @@
 //! The picture of a key's replicas, between the quorums of its latest writes and reads.
 
+use crate::view::TableView;
 use crate::view::marks::Mark;
 use crate::view::values::Datum;
 
 /// The replicas of a key, and the latest requests to them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct QuorumsDrawing {
+pub struct QuorumsView {
     /// The key.
     pub key: String,
     /// n, w and r in words.
@@ -16,6 +17,8 @@ pub struct QuorumsDrawing {
     pub writes: Vec<Quorum>,
     /// The latest reads since then, in order.
     pub reads: Vec<Quorum>,
+    /// The requests for all keys, with each replica's answer.
+    pub requests: TableView,
 }
 
 /// A node and what it stores now.

@@ -1,4 +1,4 @@
-//! The lanes under a chart, and the callouts above it.
+//! The lanes under a chart, and the caption above it.
 
 use std::ops::Range;
 
@@ -96,9 +96,10 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, lane: &Lane, axis: Axis, y: i32, is_
 /// Returns the state of each column so far. Even the shortest period gets a column.
 fn marks_by_column(lane: &Lane, axis: Axis) -> Vec<Option<&Mark>> {
     let column = |at: Instant| (axis.x(at.min(axis.now)) - axis.left) as usize;
-    let mut marks = vec![None; column(axis.now) + 1];
+    let mut marks = vec![None; axis.revealed()];
     for period in &lane.periods {
-        if period.from <= axis.now && period.from.as_nanos() < axis.length_ns {
+        let is_on_axis = period.from < axis.end() && period.to.max(period.from) >= axis.from;
+        if period.from <= axis.now && is_on_axis && !marks.is_empty() {
             let (first, last) = (column(period.from), column(period.to.max(period.from)));
             // A fault that ends in the same column would cover a short routine period.
             let extra = usize::from(first == last && period.mark.sign == Sign::Routine);
@@ -141,39 +142,43 @@ fn draw_labels(canvas: &mut Canvas<'_>, labels: &[Label], y: i32, usual_ink: Ink
     }
 }
 
-/// Draws each callout on a line of its own, with a guide down to the axis. Harm that recurs is
-/// marked each time.
-pub(super) fn draw_callouts(canvas: &mut Canvas<'_>, callouts: &[Callout], axis: Axis) {
-    let mut guides = Vec::new();
-    for (y, callout) in (0..).zip(callouts) {
-        let times = &callout.times[..callout.times.partition_point(|at| *at <= axis.now)];
-        let Some(x) = times.first().map(|at| axis.x(*at)) else {
-            continue;
-        };
-        let is_harm = callout.mark.sign == Sign::Harm;
-        let tint = if is_harm { Tint::Bad } else { Tint::Plain };
-        let words = text::fit_clauses(&callout.mark.to_string(), canvas.width as usize);
-        let (start, label) = match width(&words) + 2 {
-            _ if times.len() > 1 => (x - width(&words) - 1, format!("{words} ")),
-            length if x + length <= canvas.width => (x, format!("╭ {words}")),
-            length if length <= x + 1 => (x + 1 - length, format!("{words} ╮")),
-            length => ((x - length / 2).min(canvas.width + 2 - length), words),
-        };
-        canvas.text(point(start.max(0), y), &label, tint);
-        if times.len() > 1 {
-            for x in times.iter().map(|at| axis.x(*at)) {
-                if canvas.is_free(point(x, y)) {
-                    canvas.glyph(point(x, y), "✗", tint);
-                }
-            }
+/// Draws one callout on the first line, with a guide down to the axis. It is the one about this very
+/// moment, or else the first harm, or else the latest. Harm that recurs is marked each time.
+pub(super) fn draw_caption(canvas: &mut Canvas<'_>, callouts: &[Callout], axis: Axis) {
+    let passed = callouts
+        .iter()
+        .filter(|callout| callout.times[0] <= axis.now);
+    let is_harm = |callout: &&Callout| callout.mark.sign == Sign::Harm;
+    let current = passed
+        .clone()
+        .filter(|callout| callout.times[0] == axis.now);
+    let chosen = current.max_by_key(is_harm).or(passed.clone().find(is_harm));
+    let Some(callout) = chosen.or(passed.clone().next_back()) else {
+        return;
+    };
+    let times = &callout.times[..callout.times.partition_point(|at| *at <= axis.now)];
+    let (tint, guide) = if is_harm(&callout) {
+        (Tint::Bad, Tint::Bad)
+    } else {
+        (Tint::Plain, Tint::Dim)
+    };
+    let x = axis.x(times[0]);
+    let words = text::fit_clauses(&callout.mark.to_string(), canvas.width as usize);
+    let (start, label) = match width(&words) + 2 {
+        _ if times.len() > 1 => (x - width(&words) - 1, format!("{words} ")),
+        length if x + length <= canvas.width => (x, format!("╭ {words}")),
+        length if length <= x + 1 => (x + 1 - length, format!("{words} ╮")),
+        length => ((x - length / 2).min(canvas.width + 2 - length), words),
+    };
+    canvas.text(point(start.max(0), 0), &label, tint);
+    for at in times.iter().map(|at| point(axis.x(*at), 0)) {
+        if times.len() > 1 && canvas.is_free(at) {
+            canvas.glyph(at, "✗", tint);
         }
-        guides.push((point(x, y), if is_harm { Tint::Bad } else { Tint::Dim }));
     }
-    for (top, tint) in guides {
-        for y in top.y + 1..canvas.height - 1 {
-            if canvas.is_empty(point(top.x, y)) {
-                canvas.rule(point(top.x, y), "┊", tint);
-            }
+    for y in 1..canvas.height - 1 {
+        if canvas.is_empty(point(x, y)) {
+            canvas.rule(point(x, y), "┊", guide);
         }
     }
 }

@@ -1,17 +1,17 @@
 //! Distributions of latency. The requests stand in a row from the fastest to the slowest, each as
 //! high as it took, so a percentile is a place on the axis and a tail is a wall at its end.
 
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 use seedbed_sim::{Instant, Span};
+use seedbed_text::words::counted;
 use seedbed_view::view::chronicle::Lane;
 use seedbed_view::view::marks::Sign;
-use seedbed_view::view::{Distribution, DistributionView, SeriesUnit, Tone, ticks};
+use seedbed_view::view::{Distribution, DistributionView, PERCENTILES, SeriesUnit, Tone, ticks};
 
 use super::plot::{self, Chart, Layer};
-use super::{GUTTER_MIN, PLOT_LINES_MIN};
+use super::{GUTTER_MIN, PANEL_PLOT_LINES, PLOT_LINES_MIN};
+use crate::figures::Detail;
 use crate::figures::canvas::{Canvas, point};
-use crate::theme::{Theme, Tint};
+use crate::theme::Tint;
 
 /// The latencies so far, on the scale of the whole run.
 pub(crate) struct LatencyChart<'a> {
@@ -23,22 +23,25 @@ pub(crate) struct LatencyChart<'a> {
 }
 
 impl LatencyChart<'_> {
-    /// Draws the chart so that it fills `area`.
-    pub(crate) fn draw(&self, theme: Theme, area: Rect, buffer: &mut Buffer) {
-        let canvas = &mut Canvas::new(theme, area, buffer);
-        let mut top = 0;
-        for lane in self.lanes {
-            let mut troubles = lane
-                .periods
-                .iter()
-                .filter(|period| period.mark.sign != Sign::Routine);
-            if let Some(period) = troubles.find(|period| period.from <= self.now && top < 2) {
-                let length = ticks::short(period.to.min(self.now).since(period.from));
-                let words = format!("{}: {}, for {length}", lane.name, period.mark.words);
-                canvas.mark(point(0, top), &period.mark.sign.mark(words));
-                top += 1;
-            }
+    /// Returns the height at which every distribution can be read.
+    pub(in crate::figures) fn lines_min(&self) -> usize {
+        2 + self.whole.groups.len() * PANEL_PLOT_LINES as usize
+    }
+
+    pub(in crate::figures) fn draw(&self, canvas: &mut Canvas<'_>, detail: Detail) {
+        // The caption is the first trouble of the first lane that has had any.
+        let mut periods = self
+            .lanes
+            .iter()
+            .flat_map(|lane| lane.periods.iter().map(move |period| (lane, period)));
+        let trouble = periods
+            .find(|(_, period)| period.mark.sign != Sign::Routine && period.from <= self.now);
+        if let Some((lane, period)) = trouble {
+            let length = ticks::short(period.to.min(self.now).since(period.from));
+            let words = format!("{}: {}, for {length}", lane.name, period.mark.words);
+            canvas.mark(point(0, 0), &period.mark.sign.mark(words));
         }
+        let top = i32::from(trouble.is_some());
         let slowest = self.whole.groups.iter().map(|group| group.percentile(100));
         let highest = slowest.max().unwrap_or_default().as_nanos();
         // The threshold for slow requests is at least the highest median.
@@ -52,8 +55,9 @@ impl LatencyChart<'_> {
             .groups
             .iter()
             .take(((bottom - top) / PLOT_LINES_MIN).max(0) as usize);
-        let charts =
-            Vec::from_iter(groups.map(|group| chart(group, highest, limit, columns as u64)));
+        let charts = Vec::from_iter(
+            groups.map(|group| chart(group, highest, limit, columns as u64, detail)),
+        );
         plot::draw_all(canvas, &charts, GUTTER_MIN, top..bottom);
 
         for x in GUTTER_MIN..canvas.width {
@@ -73,7 +77,7 @@ impl LatencyChart<'_> {
     }
 }
 
-fn chart(group: &Distribution, highest: u64, limit: Span, columns: u64) -> Chart {
+fn chart(group: &Distribution, highest: u64, limit: Span, columns: u64, detail: Detail) -> Chart {
     // Each column shows the slowest of its requests.
     let (total, mut values, mut seen) = (group.total(), Vec::new(), 0);
     for (latency, count) in &group.counts {
@@ -82,11 +86,19 @@ fn chart(group: &Distribution, highest: u64, limit: Span, columns: u64) -> Chart
     }
     let slow = group.counts.iter().filter(|(latency, _)| *latency > limit);
     let slow: u64 = slow.map(|(_, count)| count).sum();
+    let mut heading = format!(
+        "{}: response times · {slow} of {total} took over {limit}",
+        group.name
+    );
+    if detail == Detail::Panel {
+        heading = format!("{}: {}", group.name, counted(total as usize, "request"));
+        for (name, percent) in PERCENTILES {
+            heading += &format!(" · {name} {}", ticks::short(group.percentile(percent)));
+        }
+    }
     Chart {
-        heading: format!(
-            "{}: response times · {slow} of {total} took over {limit}",
-            group.name
-        ),
+        heading,
+        follower: None,
         layers: vec![Layer {
             name: String::new(),
             tone: Tone::Plain,

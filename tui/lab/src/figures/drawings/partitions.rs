@@ -1,7 +1,7 @@
 //! Draws the nodes of a partitioned cluster side by side, with the latest requests above them and
 //! their load and moves below.
 
-use seedbed_view::view::drawings::partitions::{Block, NodeBox, PartitionsDrawing};
+use seedbed_view::view::drawings::partitions::{Block, NodeBox, PartitionsView};
 use seedbed_view::view::marks::{Mark, Sign};
 
 use crate::figures::canvas::{Canvas, Point, point, width};
@@ -22,7 +22,7 @@ struct Room {
     lines: i32,
 }
 
-pub(super) fn draw(canvas: &mut Canvas<'_>, view: &PartitionsDrawing) {
+pub(in crate::figures) fn draw(canvas: &mut Canvas<'_>, view: &PartitionsView) {
     let count = (view.nodes.len() as i32)
         .min(canvas.width / PITCH_MIN)
         .max(1);
@@ -33,7 +33,11 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, view: &PartitionsDrawing) {
     let mut notes = view.moves.clone();
     if view.nodes.len() > count as usize {
         let hidden = view.nodes.len() - count as usize;
-        notes = vec![Sign::Routine.mark(format!("nodes that do not fit: {hidden}"))];
+        notes.retain(|note| note.sign == Sign::Harm);
+        notes.insert(
+            0,
+            Sign::Routine.mark(format!("nodes that do not fit: {hidden}")),
+        );
     }
     // A low picture keeps the latest steps of a move.
     while notes.len() > 1 && flow(&notes, canvas.width)[notes.len() - 1].0.y >= canvas.height / 4 {
@@ -92,7 +96,7 @@ fn flow(marks: &[Mark], columns: i32) -> Vec<(Point, Mark)> {
 }
 
 /// Lists the latest requests that fit, and returns the first line for the boxes.
-fn draw_requests(view: &PartitionsDrawing, lines: i32, canvas: &mut Canvas<'_>) -> i32 {
+fn draw_requests(view: &PartitionsView, lines: i32, canvas: &mut Canvas<'_>) -> i32 {
     let shown = view.requests.len().min((lines - 2).max(1) as usize);
     for (y, request) in (0..).zip(&view.requests[view.requests.len() - shown..]) {
         let is_last = y + 1 == shown as i32;
@@ -108,7 +112,7 @@ fn draw_requests(view: &PartitionsDrawing, lines: i32, canvas: &mut Canvas<'_>) 
 }
 
 /// Connects the latest request to the nodes that it asked.
-fn draw_replies(view: &PartitionsDrawing, y: i32, pitch: i32, canvas: &mut Canvas<'_>) {
+fn draw_replies(view: &PartitionsView, y: i32, pitch: i32, canvas: &mut Canvas<'_>) {
     let Some(last) = view.nodes.iter().rposition(|node| node.reply.is_some()) else {
         return;
     };

@@ -2,9 +2,10 @@
 //!
 //! A bracket has a leg for each replica in its quorum, and is dotted where it passes another.
 
-use seedbed_view::view::drawings::quorums::{Quorum, QuorumsDrawing, Replica};
+use seedbed_view::view::drawings::quorums::{Quorum, QuorumsView, Replica};
 
 use super::tiles::{Tile, labels, mark_labels};
+use crate::figures::Detail;
 use crate::figures::canvas::{Canvas, point, width};
 use crate::text;
 use crate::theme::{Ink, Tint};
@@ -32,14 +33,19 @@ struct Grid {
     answer_lines_max: i32,
 }
 
-pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &QuorumsDrawing) {
-    let sizes_x = (canvas.width - width(&drawing.sizes)).max(0);
-    let key = format!("key {}", drawing.key);
-    let room = (sizes_x - 2).max(0) as usize * usize::from(!drawing.key.is_empty());
+pub(in crate::figures) fn draw(canvas: &mut Canvas<'_>, view: &QuorumsView, detail: Detail) {
+    let sizes = if detail == Detail::Lesson {
+        &*view.sizes
+    } else {
+        ""
+    };
+    let sizes_x = (canvas.width - width(sizes)).max(0);
+    let key = format!("key {}", view.key);
+    let room = (sizes_x - 2).max(0) as usize * usize::from(!view.key.is_empty());
     canvas.text(point(0, 0), &text::fit(&key, room), Tint::Dim);
-    canvas.text(point(sizes_x, 0), &drawing.sizes, Tint::Strong);
+    canvas.text(point(sizes_x, 0), sizes, Tint::Strong);
 
-    let count = drawing.replicas.len().max(1) as i32;
+    let count = view.replicas.len().max(1) as i32;
     let gap = if canvas.width / count > 20 { 3 } else { 1 };
     let pitch = ((canvas.width + gap) / count).min(BOX_WIDTH_MAX + gap);
     let (left, width) = ((canvas.width + gap - pitch * count) / 2, pitch - gap);
@@ -51,7 +57,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &QuorumsDrawing) {
     };
 
     // The earlier requests are left out if the boxes would become too small.
-    let (mut writes, mut reads) = (&drawing.writes[..], &drawing.reads[..]);
+    let (mut writes, mut reads) = (&view.writes[..], &view.reads[..]);
     let room = |writes: &[Quorum], reads: &[Quorum]| {
         let lines = writes.iter().chain(reads).map(|quorum| grid.lines(quorum));
         canvas.height - 1 - lines.sum::<i32>()
@@ -65,10 +71,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &QuorumsDrawing) {
     }
     let room = room(writes, reads);
     let usual = (canvas.height * 2 / 5).clamp(BOX_HEIGHT_MIN + 1, BOX_HEIGHT_MAX);
-    let needed = drawing
-        .replicas
-        .iter()
-        .map(|replica| grid.box_height(replica));
+    let needed = view.replicas.iter().map(|replica| grid.box_height(replica));
     let height = needed.fold(usual, i32::max).min(room).max(3);
     // Lines are kept for a write that has not come yet, so that the boxes stay in their place.
     let above = writes.iter().map(|write| grid.lines(write)).sum::<i32>();
@@ -79,7 +82,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &QuorumsDrawing) {
     for (index, write) in writes.iter().enumerate() {
         y = grid.quorum(canvas, write, y + gap * index as i32, Side::Above);
     }
-    for (index, replica) in drawing.replicas.iter().enumerate() {
+    for (index, replica) in view.replicas.iter().enumerate() {
         draw_replica(canvas, replica, grid.tile(index, y, height));
     }
     y += height;

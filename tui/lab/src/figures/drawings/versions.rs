@@ -1,9 +1,11 @@
 //! Draws the writes of a key with a row for each user, as in figure 5-14 of DDIA. An arrow leads
 //! from each version to the writes whose users had seen it.
 
-use seedbed_view::view::drawings::versions::{Version, VersionsDrawing};
+use seedbed_view::view::drawings::versions::{Version, VersionsView};
+use seedbed_view::view::marks::Sign;
 
 use super::tiles::{Tile, labels, mark_labels};
+use crate::figures::Detail;
 use crate::figures::canvas::{Canvas, Point, point, width};
 use crate::text;
 use crate::theme::{Ink, Tint};
@@ -17,15 +19,15 @@ const BOX_WIDTH_MAX: i32 = 36;
 const FRAMED_HEIGHT_MIN: i32 = 5;
 const BOX_HEIGHT_MAX: i32 = 11;
 
-pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &VersionsDrawing) {
+pub(in crate::figures) fn draw(canvas: &mut Canvas<'_>, view: &VersionsView, detail: Detail) {
     // A write goes to the right of those that its user had seen or made.
     let (mut writers, mut cells): (Vec<&str>, Vec<Point>) = (Vec::new(), Vec::new());
-    for version in &drawing.versions {
+    for version in &view.nodes {
         let row = writers.iter().position(|writer| *writer == version.writer);
         let row = row.unwrap_or(writers.len()) as i32;
         writers.extend((row == writers.len() as i32).then_some(&*version.writer));
         let own = cells.iter().filter(|cell| cell.y == row);
-        let earlier = own.chain(version.seen.iter().map(|seen| &cells[*seen]));
+        let earlier = own.chain(version.predecessors.iter().map(|seen| &cells[*seen]));
         cells.push(point(
             earlier.map(|cell| cell.x + 1).max().unwrap_or(0),
             row,
@@ -53,13 +55,15 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &VersionsDrawing) {
         Tile::new(x, 2 + cell.y * pitch, box_width, height)
     };
 
-    canvas.text(
-        point(0, 0),
-        &format!("latest writes of {}", drawing.key),
-        Tint::Dim,
-    );
-    if drawing.siblings > 1 {
-        let words = format!(" {} values are kept, as siblings", drawing.siblings);
+    if detail == Detail::Lesson {
+        canvas.text(
+            point(0, 0),
+            &format!("latest writes of {}", view.key),
+            Tint::Dim,
+        );
+    }
+    if view.siblings > 1 {
+        let words = format!(" {} values are kept, as siblings", view.siblings);
         canvas.text(
             point((canvas.width - width(&words)).max(0), 0),
             &words,
@@ -74,14 +78,18 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &VersionsDrawing) {
             Tint::Strong,
         );
     }
-    for (index, version) in drawing.versions.iter().enumerate() {
+    for (index, version) in view.nodes.iter().enumerate() {
         if cells[index].x >= first {
             draw_version(canvas, version, index, tile(cells[index]));
         }
     }
     if height > 1 {
-        for (version, cell) in drawing.versions.iter().zip(&cells) {
-            for seen in version.seen.iter().filter(|seen| cells[**seen].x >= first) {
+        for (version, cell) in view.nodes.iter().zip(&cells) {
+            for seen in version
+                .predecessors
+                .iter()
+                .filter(|seen| cells[**seen].x >= first)
+            {
                 let ink = Ink::Value(Some(*seen as u8));
                 arrow(canvas, tile(cells[*seen]), tile(*cell), ink);
             }
@@ -99,12 +107,17 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, drawing: &VersionsDrawing) {
 /// Draws a write, which is filled with its colour for as long as it is stored.
 fn draw_version(canvas: &mut Canvas<'_>, version: &Version, index: usize, tile: Tile) {
     let hue = Some(index as u8);
-    let ink = if version.is_stored {
+    let ink = if version.is_current {
         Ink::OnBand(hue)
     } else {
         Ink::Value(hue)
     };
-    let seen = Vec::from_iter(version.seen.iter().map(|seen| (seen + 1).to_string()));
+    let seen = Vec::from_iter(
+        version
+            .predecessors
+            .iter()
+            .map(|seen| (seen + 1).to_string()),
+    );
     let seen = if seen.is_empty() {
         "nothing".to_owned()
     } else {
@@ -114,15 +127,19 @@ fn draw_version(canvas: &mut Canvas<'_>, version: &Version, index: usize, tile: 
     if tile.height > 1 {
         body = tile.frame(canvas, &format!("version {}", index + 1), Ink::Value(hue));
         let mut notes = labels(&format!("had seen {seen}"), body.width, Tint::Dim);
-        notes.extend(mark_labels(&version.fate, body.width));
+        let status = Sign::Routine.mark(&version.status.text);
+        notes.extend(mark_labels(
+            version.verdict.as_ref().unwrap_or(&status),
+            body.width,
+        ));
         let lines = (notes.len() as i32).min(body.height - 1);
         body.height -= lines;
         Tile::new(body.at.x, body.at.y + body.height, body.width, lines).write(canvas, &notes);
     }
-    if version.is_stored {
+    if version.is_current {
         body.fill(canvas, hue);
     }
-    body.write(canvas, &labels(&version.value, body.width, ink));
+    body.write(canvas, &labels(&version.label, body.width, ink));
 }
 
 /// Draws an arrow between two boxes. Unless they are neighbours, it runs between the rows.

@@ -1,23 +1,23 @@
-//! Builds a lesson's picture of the replicated logs, with the events that led to them.
+//! Explains the replicated logs: their writes, what was lost, and the events that led to them.
 
-use std::ops::RangeInclusive;
+use std::sync::Arc;
 
-use seedbed_base::inspect::{Role, Stretch};
+use seedbed_base::inspect::Stretch;
 use seedbed_checkers::failovers::{self, EntryId, Reign};
-use seedbed_model::families::words;
-use seedbed_ordered::{SortSlice, SortedSet};
-use seedbed_sim::{Fault, Instant, NodeId, NodeState, Span};
+use seedbed_model::cluster::Cluster;
+use seedbed_model::families::{logged_writes, words};
+use seedbed_ordered::{SortSlice, SortedMap};
+use seedbed_sim::{Fault, Instant, NodeId, Span};
 use seedbed_text::words::plural;
-use seedbed_view::view::drawings::logs::{Log, LogBox, LogsDrawing};
+use seedbed_view::view::drawings::logs::{LogStory, LogsView, SHORT_ENTRIES_MAX};
 use seedbed_view::view::marks::{Mark, Sign};
 
-use super::logs::{ReplicaLog, compared_logs};
+use super::logs::ReplicaLog;
 use crate::core::Core;
 use crate::plan::Plan;
-use crate::view_cache::ViewCache;
 
-/// The length up to which each entry has its own column.
-const SINGLE_ENTRIES_MAX: u64 = 8;
+/// The size of the largest group whose logs are explained.
+const REPLICAS_MAX: usize = 7;
 /// The number of elections from which the rule of voting is part of the story.
 const CONTESTED_ELECTIONS: usize = 3;
 /// The length up to which a history is searched although no log has lost an entry.
@@ -29,6 +29,28 @@ const EVENTS_MAX: usize = 12;
 const EXPLAINING: [&str; 5] =
     ["fell-back", "declared-dead", "hands-over", "adds-voter", "removes-voter"];
 
+/// The entries that short logs have held, by position and epoch. An erased entry is on no disk.
+#[derive(Clone, Default)]
+pub(crate) struct SeenEntries {
+    writes: Arc<SortedMap<(u64, u64), Option<String>>>,
+    are_logs_long: bool,
+}
+
+impl SeenEntries {
+    /// Reads a replica's log if its last entry is new.
+    pub(crate) fn observe(&mut self, cluster: &dyn Cluster, replica: NodeId) {
+        if !self.are_logs_long
+            && let Some(end) = cluster
+                .log_status(replica)
+                .and_then(|it| it.holds.last().copied())
+            && !self.writes.contains_key(&(end.last, end.epoch))
+        {
+            self.are_logs_long = end.last > SHORT_ENTRIES_MAX;
+            Arc::make_mut(&mut self.writes).extend(logged_writes(cluster.disk(replica)));
+        }
+    }
+}
+
 /// The run whose logs are drawn.
 struct Run<'a> {
     plan: &'a Plan,
@@ -36,84 +58,39 @@ struct Run<'a> {
     reigns: &'a [Reign],
 }
 
-/// Returns the picture of the logs, if all replicas share one log.
-pub(crate) fn drawing(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Option<LogsDrawing> {
-    let [reigns] = &core.leadership.reigns[..] else {
-        return None;
-    };
-    let reigns = reigns.all();
+/// Adds the story to the view of the run's only group, if that is small and serves the clients.
+pub(super) fn add(view: &mut LogsView, logs: &[ReplicaLog], plan: &Plan, core: &Core) {
+    if plan.descriptor.is_layered || plan.replica_count() > REPLICAS_MAX {
+        return;
+    }
+    let reigns = core.leadership.reigns[0].all();
     let run = Run { plan, core, reigns };
-    let logs = compared_logs(plan, core, plan.groups().next()?, reigns, cache);
-    let committed = super::logs::commit_point(core, &logs).map_or(0, |mark| mark.at);
-    let columns = fold(&logs, committed);
-    let acknowledged = run.acknowledged(&logs);
+    let acknowledged = run.acknowledged(logs);
+    for (shown, log) in view.logs.iter_mut().zip(logs) {
+        let mark = run.doomed_mark(log, &acknowledged);
+        shown.mark = mark.or(run.election_mark(log, &acknowledged));
+    }
     let configuration = plan.scenario.configuration_at(core.cluster.now());
     let waits_for = core.cluster.acknowledges(configuration, None, &plan.names);
-    let mut drawing = LogsDrawing {
-        rules: vec![format!("To acknowledge a write, the leader {waits_for}.")],
-        committed: columns.partition_point(|column| *column.end() <= committed),
-        focus: columns.len().saturating_sub(1),
-        events: run.events(),
-        ..LogsDrawing::default()
-    };
+    let mut rules = vec![format!("To acknowledge a write, the leader {waits_for}.")];
     if run.candidacies().count() >= CONTESTED_ELECTIONS {
         let rule = "A replica votes only for a log whose last entry is as new as its own.";
-        drawing.rules.push(rule.to_owned());
+        rules.push(rule.to_owned());
     }
-    for column in &columns {
-        drawing.columns.push(match (column.start(), column.end()) {
-            (first, last) if first == last => first.to_string(),
-            (first, last) => format!("{first}–{last}"),
-        });
-    }
-    for log in &logs {
-        if let Some(first) = log.astray.iter().chain(&log.status.cut_off).next() {
-            let column = columns.partition_point(|column| *column.end() < first.first);
-            drawing.focus = drawing.focus.min(column);
-        }
-        let mark = run
-            .doomed_mark(log, &acknowledged)
-            .or(run.election_mark(log, &acknowledged));
-        drawing.logs.push(Log {
-            name: log.name.clone(),
-            role: role(log, core),
-            held: run.boxes(&log.status.holds, &columns),
-            erased: run.boxes(&log.status.cut_off, &columns),
-            mark,
-        });
-    }
-    Some(drawing)
-}
-
-/// Divides the positions into columns. In long logs, a column ends only where something changes.
-fn fold(logs: &[ReplicaLog], committed: u64) -> Vec<RangeInclusive<u64>> {
-    let mut starts = SortedSet::new();
-    for log in logs {
-        for stretch in [&log.status.holds, &log.status.cut_off, &log.astray].map(Vec::as_slice) {
-            starts.extend(stretch.iter().flat_map(|part| [part.first, part.last + 1]));
-        }
-    }
-    let mut starts = Vec::from_iter(starts);
-    if let [first, .., end] = starts[..] {
-        starts.push((committed + 1).clamp(first, end));
-        if end <= SINGLE_ENTRIES_MAX + 1 {
-            starts.extend(first..end);
-        }
-    }
-    starts.order();
-    starts.dedup();
-    Vec::from_iter(starts.windows(2).map(|pair| pair[0]..=pair[1] - 1))
-}
-
-fn role(log: &ReplicaLog, core: &Core) -> Mark {
-    match log.role {
-        None if log.is_starting => Sign::Routine.mark("starting"),
-        None => Sign::Trouble.mark("down"),
-        _ if core.cluster.node_state(log.node) == NodeState::Paused => Sign::Trouble.mark("paused"),
-        Some(Role::Leader) if log.astray.is_empty() => Sign::Routine.mark("★ leads"),
-        Some(Role::Leader) => Sign::Trouble.mark("★ deposed"),
-        Some(_) => Sign::Routine.mark("follows"),
-    }
+    // An elected leader begins its epoch with an entry that holds no write.
+    let beginning = |reign: &Reign| {
+        let (epoch, index) = reign.ends.iter().find(|(epoch, _)| *epoch == reign.epoch)?;
+        Some((*index, *epoch))
+    };
+    let leading = reigns.iter().filter(|reign| reign.to.is_none());
+    let leader = leading.max_by_key(|reign| reign.epoch);
+    view.story = Some(LogStory {
+        writes: core.seen_entries.writes.clone(),
+        beginnings: reigns.iter().filter_map(beginning).collect(),
+        leader: leader.map(|reign| reign.leader.to_string()),
+        rules,
+        events: run.events(),
+    });
 }
 
 fn covers(stretches: &[Stretch], entry: &EntryId) -> bool {
@@ -122,33 +99,6 @@ fn covers(stretches: &[Stretch], entry: &EntryId) -> bool {
 }
 
 impl Run<'_> {
-    fn boxes(&self, stretches: &[Stretch], columns: &[RangeInclusive<u64>]) -> Vec<LogBox> {
-        let mut boxes = Vec::new();
-        for (column, positions) in columns.iter().enumerate() {
-            let (first, last) = (*positions.start(), *positions.end());
-            let covers = |stretch: &&Stretch| (stretch.first..=stretch.last).contains(&first);
-            let Some(&Stretch { epoch, .. }) = stretches.iter().find(covers) else {
-                continue;
-            };
-            // An elected leader begins its epoch with an entry that holds no write.
-            let begins =
-                |reign: &&Reign| reign.epoch == epoch && reign.ends.contains(&(epoch, first));
-            let write = self.core.seen_entries.write(first, epoch);
-            let words = match (write, self.reigns.iter().find(begins)) {
-                (Some(write), _) if first == last => write.to_owned(),
-                (_, Some(reign)) if first == last => format!("epoch {} begins", reign.epoch),
-                _ if first == last => "1 entry".to_owned(),
-                _ => format!("{} entries", last + 1 - first),
-            };
-            boxes.push(LogBox {
-                column,
-                epoch,
-                words,
-            });
-        }
-        boxes
-    }
-
     /// Returns the entries that clients were told about, if a change of leader can have lost any.
     fn acknowledged(&self, logs: &[ReplicaLog]) -> Vec<EntryId> {
         let is_safe = |log: &ReplicaLog| log.astray.is_empty() && log.status.cut_off.is_empty();
@@ -190,7 +140,7 @@ impl Run<'_> {
 
     /// Says if a new leader has kept what clients were promised, or a candidate has failed.
     fn election_mark(&self, log: &ReplicaLog, acknowledged: &[EntryId]) -> Option<Mark> {
-        if log.role == Some(Role::Leader) {
+        if log.leads() {
             let is_held = |entry: &EntryId| covers(&log.status.holds, entry);
             let has_all = !acknowledged.is_empty() && acknowledged.iter().all(is_held);
             return has_all.then(|| Sign::Protection.mark("has every acknowledged write"));
