@@ -14,7 +14,7 @@ pub struct GeneratedValues {
 
 impl GeneratedValues {
     /// Formats the generated values of a text, and keeps its other parts.
-    pub(super) fn render(&self, text: &Text) -> Text {
+    pub fn render(&self, text: &Text) -> Text {
         let mut shown = Text::new();
         for (part, exact) in text.pieces() {
             match (part == Some(Part::Value)).then(|| self.number(exact)) {
@@ -28,7 +28,7 @@ impl GeneratedValues {
     }
 
     /// Returns the number of a generated value, with its workload if several write values.
-    fn number(&self, quoted: &str) -> Option<String> {
+    pub fn number(&self, quoted: &str) -> Option<String> {
         let (load, number) = quoted.trim_matches('"').rsplit_once('-')?;
         let is_number = !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit());
         match &self.loads[..] {

@@ -224,7 +224,18 @@ impl Session {
         if self.plan.trace != TraceLevel::Full || !self.is_over() {
             return Vec::new();
         }
-        stops(&self.plan, &self.core)
+        stops::of_report(&self.plan, &self.core)
+    }
+
+    /// Returns the stops of a walk through this run's [values picture](Self::values): those of
+    /// `told` that are about something in it, and its other faults and generated operations.
+    pub fn story_in(&self, picture: &ValuesView, told: &[StopView]) -> Vec<StopView> {
+        stops::in_picture(&self.plan, &self.core, picture, told)
+    }
+
+    /// Returns the workloads whose values a text shows as numbers.
+    pub fn generated_values(&self) -> seedbed_report::GeneratedValues {
+        super::narration::generated_values(&self.plan.scenario)
     }
 
     /// Returns a label for the recent message with this send event, such as its statement, if one

@@ -148,6 +148,9 @@ fn draw_lab(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
     for (panel, area) in layout.panels() {
         panels::draw(panel, model, lab, area, canvas);
     }
+    if lab.lesson.is_shown {
+        evidence::draw_setting(lab, layout.rows[0][0].1, canvas);
+    }
     let body = layout::regions(model).body;
     for (row, line) in (0..body.height)
         .rev()

@@ -36,4 +36,4 @@ pub use playground::playground_of;
 pub use script::{Scene, Script, anchors};
 pub use story::{Story, explain_symptom};
 pub use subject::SubjectReadings;
-pub use topic::{Topic, explain_setting};
+pub use topic::{Topic, show_setting};

@@ -1,6 +1,7 @@
-//! Names the people behind the request numbers in a sentence.
+//! Names the people behind the request numbers in a sentence, and numbers its generated values.
 
 use seedbed_checkers::history::{History, OperationId};
+use seedbed_report::GeneratedValues;
 use seedbed_session::Session;
 use seedbed_text::Text;
 use seedbed_view::view::Window;
@@ -13,6 +14,7 @@ pub struct People {
     history: History,
     /// The run's own names and statements, whose words are never request numbers.
     own_text: String,
+    generated: GeneratedValues,
 }
 
 impl People {
@@ -31,13 +33,14 @@ impl People {
         Self {
             own_text: Vec::from_iter(texts).join(" "),
             history,
+            generated: run.generated_values(),
         }
     }
 
-    /// Replaces `r2` with `bob's request`, and `r2's` with `bob's`.
+    /// Replaces `r2` with `bob's request`, `r2's` with `bob's`, and `"shop-29"` with `value 29`.
     pub fn name(&self, sentence: &Text) -> Text {
         let mut named = Text::new();
-        for (part, exact) in sentence.pieces() {
+        for (part, exact) in self.generated.render(sentence).pieces() {
             match part {
                 Some(_) => named.push(part, exact),
                 None => named += self.name_in_words(exact),

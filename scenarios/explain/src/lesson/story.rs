@@ -63,7 +63,7 @@ impl Story {
             if is_new(&it.title) {
                 let mut stop =
                     StopView::new(it.at, it.event, text!("{}: {}", it.title, it.summary));
-                stop.is_incident = true;
+                (stop.is_incident, stop.operation) = (true, it.operation);
                 more.push(stop);
             }
         }

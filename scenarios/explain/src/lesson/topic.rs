@@ -101,53 +101,16 @@ impl Topic {
     }
 }
 
-/// The width that the line about a setting should keep to, which is that of the smallest screen.
-const SETTING_COLUMNS: usize = 80;
-
-/// Returns a setting of a scenario with its value, and what that value does.
+/// Returns a setting of a scenario with its value, as in `routing = leader`.
 ///
 /// # Errors
 /// Returns an error if the scenario has no such setting.
-pub fn explain_setting(variant: &Variant, path: &str) -> Result<String, String> {
+pub fn show_setting(variant: &Variant, path: &str) -> Result<String, String> {
     let settings = edit::options(variant.protocols(), variant.text());
     let setting = settings.iter().find(|setting| setting.path == path);
     let setting = setting.ok_or(format!("the scenario has no setting {path:?}"))?;
-    // A keyword has a meaning of its own. The description says what a number or a flag means.
-    let is_keyword =
-        |value: &str| value.starts_with(char::is_alphabetic) && value.parse::<bool>().is_err();
-    let own = setting
-        .values
-        .iter()
-        .find(|choice| choice.value == setting.current && is_keyword(&choice.value));
-    let meaning = own.map_or(&setting.description, |value| &value.meaning);
     let name = path.rsplit('.').next().unwrap_or(path);
-    let assignment = format!("{name} = {}", setting.current);
-    // A table of settings explains itself.
-    if setting.current.starts_with('{') {
-        return Ok(assignment);
-    }
-    let room = SETTING_COLUMNS.saturating_sub(assignment.len() + 2);
-    Ok(format!("{assignment}: {}", main_clause(meaning, room)))
-}
-
-/// Shortens a setting's description towards `room` characters, and starts it in lower case.
-fn main_clause(description: &str, room: usize) -> String {
-    let mut clause = description.trim_end_matches('.');
-    for end in [". ", "; "] {
-        clause = clause.split(end).next().unwrap_or(clause);
-    }
-    // The lesson's scenario meets any condition, such as "For an arbiter:".
-    if let Some((condition, rest)) = clause.split_once(": ")
-        && condition.to_lowercase().contains("for ")
-    {
-        clause = rest;
-    }
-    while let Some((start, _)) = clause.rsplit_once(", ").filter(|_| clause.len() > room) {
-        clause = start;
-    }
-    let mut letters = clause.chars();
-    let first = letters.next().into_iter().flat_map(char::to_lowercase);
-    first.chain(letters).collect()
+    Ok(format!("{name} = {}", setting.current))
 }
 
 /// Asks about an expected violation, or else a measure, or else a guarantee that should hold.

@@ -96,6 +96,20 @@ impl Scenario {
 }
 
 impl Family for Settings {
+    fn awaited(&self, scenario: &Scenario, _: NodeId, _: &[String]) -> Option<String> {
+        let copies = self.copies.min(scenario.replicas.len() as u32);
+        let size = |level: Level| match (level, level.fixed_count()) {
+            (Level::Quorum, _) => (copies / 2 + 1).to_string(),
+            (Level::All, _) => copies.to_string(),
+            (_, Some(count)) => count.min(copies).to_string(),
+            (_, None) => level.to_string(),
+        };
+        let has_own_level = scenario.steps.iter().any(|step| step.level.is_some())
+            || scenario.loads.iter().any(|load| load.level.is_some());
+        let (write, read) = (size(self.write), size(self.read));
+        (!has_own_level).then(|| format!("{write} of {copies}, reads for {read}"))
+    }
+
     fn main_picture(&self, _: &Scenario) -> MainPicture {
         MainPicture::Protocol
     }

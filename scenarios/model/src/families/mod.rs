@@ -351,7 +351,7 @@ pub trait Family {
     /// Tells the family that the file states the default value of `settle`.
     fn state_settle(&mut self) {}
 
-    /// Describes the followers that `leader` waits for, such as `a majority`.
+    /// Describes the replicas that a write waits for under `leader`, such as `a majority`.
     fn awaited(&self, _: &Scenario, _leader: NodeId, _names: &[String]) -> Option<String> {
         None
     }

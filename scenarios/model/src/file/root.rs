@@ -82,7 +82,7 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
         /// The keys that [the values picture](lab.md#values) shows.
         keys: presentation::keys().or(Vec::new()) => head.presentation.keys,
             default: "those of the first incident, or else of the script";
-        /// The setting that a lesson is about, as `--set` names it. Its value is explained under the picture.
+        /// The setting that a lesson is about, as `--set` names it. Its value stands in a corner of the picture.
         setting: presentation::question().optional() => head.presentation.setting;
         /// What a [lesson](../writing-lessons.md) says before its question.
         situation: presentation::question().optional() => head.presentation.situation;

@@ -6,11 +6,12 @@
 
 mod faults;
 mod operations;
+pub(super) mod stops;
 
 pub(super) use operations::names_replicas;
 
 use seedbed_checkers::bounds::Amount;
-use seedbed_checkers::history::{Operation, OperationId, without_padding};
+use seedbed_checkers::history::{Operation, without_padding};
 use seedbed_model::families::UNREPEATABLE;
 use seedbed_model::file::Protocols;
 use seedbed_model::file::model::{ChangeAction, Client, Load, Scenario};
@@ -18,10 +19,9 @@ use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_programs::Tier;
 use seedbed_report::text::{nanos, shown_time};
 use seedbed_report::{Execution, FailoverReport, GeneratedValues, Report, StoryLine};
-use seedbed_sim::{EventId, Instant, Kind, Span};
+use seedbed_sim::{Instant, Kind, Span};
 use seedbed_text::words::{grouped, list};
 use seedbed_text::{Text, text};
-use seedbed_view::view::StopView;
 
 use super::changes::{describe_assignments, describe_interception};
 use super::core::Core;
@@ -38,18 +38,23 @@ const SAME_MOMENT: Span = Span::from_millis(20);
 /// line.
 const SERIES_LINES_MAX: usize = 3;
 
-/// If an operation takes at least this long, its caption includes its start time.
-const LONG_OPERATION: Span = Span::from_millis(10);
-
 /// Returns the report of a finished run, with its story.
 pub(super) fn narrated_report(plan: &Plan, core: &Core) -> Report {
     let mut report = report(plan, core, ProofDetail::Explained);
-    let history = &core.lifecycle.history;
+    let (history, end) = (&core.lifecycle.history, core.cluster.now());
     // Lines with equal times keep this order, in which causes precede their effects.
     let mut story = faults::lines(&core.lifecycle.faults, &plan.names);
-    story.extend(changes(plan, core.cluster.now()));
-    story.extend(operations::lines(&plan.scenario, core));
-    story.extend(report.failovers.iter().map(failover));
+    story.extend(changes(plan, end));
+    if !plan.scenario.steps.is_empty() {
+        let is_scripted = |operation: &Operation| !is_generated(&plan.scenario, operation);
+        story.extend(operations::lines(&plan.scenario, core, &is_scripted));
+    }
+    story.extend(
+        report
+            .failovers
+            .iter()
+            .map(|one| failover(one, end.min(Instant::ZERO + plan.scenario.duration))),
+    );
     // The untraced milestones are the errors of real servers, of which a story quotes the commonest.
     let (errors, mut series): (Vec<_>, Vec<_>) =
         (core.milestones.series.iter()).partition(|series| series.kind == Kind::UNTRACED);
@@ -94,41 +99,9 @@ fn execution(plan: &Plan, core: &Core) -> Option<Execution> {
     Some(Execution { tier, repeatable })
 }
 
-/// Returns the main lines of the story, each at the event after which it is true.
-pub(super) fn stops(plan: &Plan, core: &Core) -> Vec<StopView> {
-    let (trace, history) = (core.cluster.trace(), &core.lifecycle.history);
-    let stop = |(line, caption): (&StoryLine, Text)| {
-        // A line on an operation includes its outcome.
-        let operation = line.invocation().and_then(|event| {
-            let at = line.at();
-            let mut invoked = (0..history.count_invoked_by(at)).rev();
-            invoked.find_map(|it| {
-                Some(history.operation(OperationId(it as u32))).filter(|it| it.invoked_by == event)
-            })
-        });
-        match operation.and_then(|it| it.completed.as_ref()) {
-            Some(end) if end.at.since(line.at()) >= LONG_OPERATION => {
-                StopView::new(end.at, end.by, text!("from {}, {caption}", line.at()))
-            }
-            Some(end) => StopView::new(end.at, end.by, caption),
-            None => {
-                let next = trace.first_at(line.at() + Span::from_nanos(1));
-                let event = EventId(next.0.saturating_sub(1).max(1));
-                let mut stop = StopView::new(line.at(), event, caption);
-                stop.is_after_event = trace.get(event).is_some_and(|it| it.at < stop.at);
-                stop
-            }
-        }
-    };
-    let report = narrated_report(plan, core);
-    let mut stops = Vec::from_iter(report.short_story().into_iter().map(stop));
-    stops.order_by_key(|it| (it.event, it.at));
-    stops
-}
-
 /// Returns the workloads whose values are renamed in the text. A workload is excluded if a step
 /// writes something that looks like one of its values.
-fn generated_values(scenario: &Scenario) -> GeneratedValues {
+pub(super) fn generated_values(scenario: &Scenario) -> GeneratedValues {
     let is_imitated = |load: &Load| {
         let mut values = scenario
             .steps
@@ -177,7 +150,7 @@ fn changes(plan: &Plan, end: Instant) -> impl Iterator<Item = StoryLine> {
     })
 }
 
-fn failover(failover: &FailoverReport) -> StoryLine {
+fn failover(failover: &FailoverReport, end: Instant) -> StoryLine {
     let FailoverReport {
         leader,
         before,
@@ -189,13 +162,14 @@ fn failover(failover: &FailoverReport) -> StoryLine {
     } else {
         text!("{leader} takes over from {before}, in epoch {epoch}")
     };
+    let at = Instant::from_nanos(nanos(failover.elected_ms));
+    let split = "two replicas believe that they lead (split brain)";
     let text = match Span::from_nanos(nanos(failover.two_led_ms)) {
         Span::ZERO => takeover,
-        overlap => {
-            text!("{takeover}; for {overlap}, two replicas believe that they lead (split brain)")
-        }
+        // Only the end of the run ended it, so its length says nothing.
+        overlap if at + overlap >= end => text!("{takeover}; from now on, {split}"),
+        overlap => text!("{takeover}; for {overlap}, {split}"),
     };
-    let at = Instant::from_nanos(nanos(failover.elected_ms));
     StoryLine::event(at, "failover", text)
 }
 

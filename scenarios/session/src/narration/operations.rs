@@ -1,4 +1,4 @@
-//! Describes scripted operations, and the final values that they produce, as sentences for a run's
+//! Describes operations, and the final values that they produce, as sentences for a run's
 //! narrative.
 
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use seedbed_text::visible;
 use seedbed_text::words::plural;
 use seedbed_text::{Text, text};
 
-use super::{is_generated, user_name};
+use super::user_name;
 use crate::NodeLabels;
 use crate::core::Core;
 
@@ -38,12 +38,13 @@ const FINAL_ROWS_MAX: usize = 8;
 /// The minimum duration for which the narrative also gives an operation's end time.
 const SLOW: Span = Span::from_millis(50);
 
-/// Returns a line for each scripted operation.
-pub(super) fn lines(scenario: &Scenario, core: &Core) -> Vec<StoryLine> {
+/// Returns a line for each of the chosen operations.
+pub(super) fn lines(
+    scenario: &Scenario,
+    core: &Core,
+    is_chosen: &dyn Fn(&Operation) -> bool,
+) -> Vec<StoryLine> {
     let (history, labels) = (&core.lifecycle.history, &core.labels);
-    if scenario.steps.is_empty() {
-        return Vec::new();
-    }
     let mut stale_reads = SortedSet::new();
     each_read(history, &Setting::default(), |behind| {
         if behind.versions > 0 {
@@ -61,7 +62,7 @@ pub(super) fn lines(scenario: &Scenario, core: &Core) -> Vec<StoryLine> {
     };
     history
         .operations()
-        .filter(|it| !is_generated(scenario, it))
+        .filter(|operation| is_chosen(operation))
         .map(|it| narrator.line(it))
         .collect()
 }

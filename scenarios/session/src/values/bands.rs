@@ -19,6 +19,8 @@ const CHANGES_MAX: usize = 120;
 pub(super) struct Band {
     pub(super) node: NodeId,
     pub(super) key: String,
+    /// Whether the story starts with the run. Otherwise, nothing is known before the first state.
+    is_whole: bool,
     /// The value at the start of the story, and then each change.
     pub(super) states: Vec<State>,
     /// The node's role at the start, and then each change.
@@ -70,12 +72,14 @@ impl Band {
                 StoredValue::Present(content) => Some(values::value(&content.clone().into_bytes())),
                 _ => None,
             };
-            let when = if self.states.is_empty() && value.is_none() {
+            // A band that is followed from the start of the run is empty until its first value.
+            let is_first = self.states.is_empty() && self.is_whole;
+            let when = if is_first && value.is_none() {
                 When::START
             } else {
                 when
             };
-            if self.states.is_empty() && when != When::START {
+            if is_first && when != When::START {
                 self.states.push(State {
                     when: When::START,
                     origin,
@@ -102,11 +106,12 @@ pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
     // An outside store goes below the first replica, because leaders write to it from both sides.
     let mut nodes = Vec::from_iter(run.scenario.node_ids().filter(|node| run.is_replica(*node)));
     nodes.splice(1..1, run.scenario.node_ids().filter(is_store));
-    let mut bands = Vec::new();
+    let (mut bands, is_whole) = (Vec::new(), scope.first == EventId(1));
     for &node in &nodes {
         bands.extend(scope.keys.iter().map(|key| Band {
             node,
             key: key.clone(),
+            is_whole,
             states: Vec::new(),
             roles: Vec::new(),
         }));
@@ -115,8 +120,14 @@ pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
     let mut replay = run.session.fork();
     replay.seek_event(scope.first);
     let start = replay.evidence();
+    // A story begins with a request, which changes no replica by itself.
+    let opening = if is_whole {
+        When::START
+    } else {
+        when(run.event(EventId(scope.first.0 - 1)))
+    };
     for band in &mut bands {
-        band.observe(start, When::START, EventId::OUTSIDE);
+        band.observe(start, opening, EventId::OUTSIDE);
     }
     let (mut seen, mut reads) = (start.event_count(), 0);
     let mut fingerprints = vec![None; run.scenario.node_count()];

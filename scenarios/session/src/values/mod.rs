@@ -22,6 +22,7 @@ use seedbed_checkers::history::{Completion, Function, Operation, Value};
 use seedbed_model::cluster::recorder::StoryScope;
 use seedbed_model::families::words;
 use seedbed_model::trace::TraceEvent;
+use seedbed_report::GeneratedValues;
 use seedbed_sim::NodeId;
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{Change, Datum, Lane, Palette, Request, ValuesView, When};
@@ -44,6 +45,7 @@ struct Builder<'a> {
     scope: Scope<'a>,
     bands: Vec<Band>,
     palette: Palette,
+    generated: GeneratedValues,
     view: ValuesView,
 }
 
@@ -78,6 +80,7 @@ pub(super) fn view(
         scope,
         bands,
         palette: Palette::default(),
+        generated: session.generated_values(),
     };
     builder.add_bands();
     builder.add_requests();
@@ -106,23 +109,25 @@ fn when(event: TraceEvent) -> When {
     }
 }
 
-/// Writes a text as people would: in quotes, unless it is a number.
-fn text_of(bytes: &[u8]) -> String {
-    let plain = words::plain(bytes, VALUE_CHARS_MAX);
-    let is_bare = plain.parse::<i64>().is_ok() || plain.starts_with(['(', '{']);
-    if is_bare {
-        plain
-    } else {
-        format!("\"{plain}\"")
-    }
-}
-
-fn set_text(elements: &mut dyn Iterator<Item = &[u8]>) -> String {
-    let all = Vec::from_iter(elements.map(|element| words::plain(element, VALUE_CHARS_MAX)));
-    words::plain(format!("[{}]", all.join(", ")).as_bytes(), VALUE_CHARS_MAX)
-}
-
 impl Builder<'_> {
+    /// Writes a value as a report does: a text in quotes, and a generated value by its number.
+    fn text_of(&self, bytes: &[u8]) -> String {
+        let plain = words::plain(bytes, VALUE_CHARS_MAX);
+        match self.generated.number(&plain) {
+            Some(number) => format!("value {number}"),
+            None if plain.parse::<i64>().is_ok() || plain.starts_with(['(', '{']) => plain,
+            None => format!("\"{plain}\""),
+        }
+    }
+
+    fn set_text(&self, elements: &mut dyn Iterator<Item = &[u8]>) -> String {
+        let all = Vec::from_iter(elements.map(|element| {
+            let plain = words::plain(element, VALUE_CHARS_MAX);
+            self.generated.number(&plain).unwrap_or(plain)
+        }));
+        words::plain(format!("[{}]", all.join(", ")).as_bytes(), VALUE_CHARS_MAX)
+    }
+
     fn add_bands(&mut self) {
         let mut changes = Vec::new();
         for (lane, band) in self.bands.iter().enumerate() {
@@ -208,7 +213,7 @@ impl Builder<'_> {
                     .min_by_key(|state| state.when)
                     .map(|state| state.stored.clone());
                 let hue = stored.and_then(|stored| self.data_of(&stored)[0].hue);
-                let text = text_of(element.to_string().as_bytes());
+                let text = self.text_of(element.to_string().as_bytes());
                 Datum { text, hue }
             }
             _ => Datum::default(),
@@ -218,13 +223,13 @@ impl Builder<'_> {
     /// Returns a stored value, or its siblings.
     fn data_of(&mut self, stored: &StoredValue) -> Vec<Datum> {
         let texts = match stored {
-            StoredValue::Present(Content::Value(value)) => vec![text_of(value)],
+            StoredValue::Present(Content::Value(value)) => vec![self.text_of(value)],
             StoredValue::Present(Content::Number(number)) => vec![number.to_string()],
             StoredValue::Present(Content::Elements(all)) => {
-                vec![set_text(&mut all.iter().map(|element| &element[..]))]
+                vec![self.set_text(&mut all.iter().map(|element| &element[..]))]
             }
             StoredValue::Present(Content::Siblings(all)) if !all.is_empty() => {
-                all.iter().map(|sibling| text_of(sibling)).collect()
+                all.iter().map(|sibling| self.text_of(sibling)).collect()
             }
             StoredValue::Deleted => return vec![Datum::colourless("deleted")],
             _ => return vec![Datum::colourless("nothing")],
@@ -242,7 +247,9 @@ impl Builder<'_> {
         };
         let mut states = self.bands.iter().flat_map(|band| &band.states);
         let Some(state) = states.find(|state| state.value.as_ref() == Some(value)) else {
-            return self.palette.datum(text_of(value.to_string().as_bytes()));
+            return self
+                .palette
+                .datum(self.text_of(value.to_string().as_bytes()));
         };
         let siblings = self.data_of(&state.stored.clone());
         Datum {

@@ -36,13 +36,17 @@ fn is_scripted(operation: &Operation) -> bool {
 impl<'a> Scope<'a> {
     /// Returns `None` if the run has no key to show.
     pub(super) fn choose(run: &'a Recording<'_>, story: &StoryScope<'_>) -> Option<Self> {
-        // An outage says nothing about values.
-        let mut incidents = Vec::from_iter(
-            story
-                .incidents
-                .iter()
-                .filter(|incident| incident.kind != IncidentKind::Outage),
-        );
+        // An outage says nothing about values, so it is the story only if nothing else is.
+        let mut incidents = Vec::from_iter(story.incidents);
+        incidents.retain(|incident| incident.kind != IncidentKind::MissedBound);
+        if incidents
+            .iter()
+            .any(|incident| incident.kind != IncidentKind::Outage)
+        {
+            incidents.retain(|incident| incident.kind != IncidentKind::Outage);
+        } else {
+            incidents.truncate(usize::from(!run.scenario.loads.is_empty()));
+        }
         incidents.truncate(if run.scenario.loads.is_empty() {
             INCIDENTS_MAX
         } else {
@@ -104,18 +108,27 @@ impl<'a> Scope<'a> {
         };
         let next = operations.get(count).map(|operation| operation.invoked_by);
         operations.truncate(count);
+        // The earliest operations go first, but those that prove the incident stay.
         let is_cut = operations.len() > most;
-        operations.drain(..operations.len().saturating_sub(most));
+        let mut excess = operations.len().saturating_sub(most);
+        operations.retain(|operation| {
+            let goes = excess > 0 && !proves(operation);
+            excess -= usize::from(goes);
+            !goes
+        });
+        operations.drain(..excess);
         let first = operations.first().filter(|_| is_cut || is_generated);
         let first = first.map_or(EventId(1), |operation| operation.invoked_by);
-        let end_of_story = next.unwrap_or(run.last.event);
-        (!keys.is_empty()).then(|| Self {
+        let replies = operations
+            .iter()
+            .map(|operation| run.reply(operation).event);
+        let harms = incidents.iter().map(|incident| incident.event);
+        let last = replies
+            .chain(harms)
+            .fold(next.unwrap_or(run.last.event), EventId::max);
+        (!keys.is_empty()).then_some(Self {
             first,
-            last: end_of_story.max(
-                incidents
-                    .last()
-                    .map_or(EventId(1), |incident| incident.event),
-            ),
+            last,
             keys,
             operations,
         })

@@ -1,5 +1,6 @@
 //! Views of what a run teaches: its main picture, and the moments of its story.
 
+use seedbed_checkers::history::OperationId;
 use seedbed_sim::{EventId, Instant};
 use seedbed_text::Text;
 
@@ -42,6 +43,8 @@ pub struct StopView {
     pub is_after_event: bool,
     /// One sentence without a full stop.
     pub caption: Text,
+    /// The operation that the caption is about, if it is about one.
+    pub operation: Option<OperationId>,
     /// Whether something went wrong at this moment.
     pub is_incident: bool,
     /// The cause of the incident, in whole sentences. It is empty if the cause was not traced.
@@ -82,6 +85,7 @@ impl StopView {
             event,
             is_after_event: false,
             caption,
+            operation: None,
             is_incident: false,
             cause: Text::new(),
         }

@@ -67,11 +67,22 @@ impl ValuesView {
         let words_of =
             |text: &str| Vec::from_iter(text.trim_matches('"').split(' ').map(str::to_owned));
         let all = Vec::from_iter(long.iter().map(|text| words_of(text)));
-        let is_common = |word: &String| all.iter().all(|words| words.contains(word));
+        let bare = |word: &str| {
+            word.trim_matches(|letter: char| letter.is_ascii_punctuation())
+                .to_owned()
+        };
+        let is_common = |word: &String| {
+            all.iter()
+                .all(|words| words.iter().any(|other| bare(other) == bare(word)))
+        };
         for (text, words) in long.into_iter().zip(&all) {
+            // The text to which the others add stays whole.
+            if words.iter().all(is_common) {
+                continue;
+            }
             let runs = words.chunk_by(|one, next| is_common(one) == is_common(next));
             let shown = runs.map(|run| match run {
-                [first, _, _, ..] if is_common(first) => "…".to_owned(),
+                [first, _, ..] if is_common(first) => "…".to_owned(),
                 _ => run.join(" "),
             });
             *text = format!("\"{}\"", Vec::from_iter(shown).join(" "));

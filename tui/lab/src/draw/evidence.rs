@@ -1,28 +1,53 @@
-//! The lines between a lesson's picture and its sentence: the setting that the lesson is about, the
-//! figures that the answer quotes, and the harm that the picture cannot place.
+//! What a lesson adds to its picture: the setting that it is about, the figures that its answer
+//! compares, and the harm that the picture cannot place.
 
+use ratatui::layout::Rect;
 use ratatui::text::Line;
 use seedbed_explain::lesson::FigureGroup;
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::{IncidentKind, MainPicture};
 
 use super::story::subject_phrase;
+use crate::canvas::Canvas;
 use crate::model::{Lab, Model};
 use crate::theme::Tint;
 use crate::{layout, panels, text};
 
-/// Returns the lines, which take at most two thirds of the picture's space.
+/// Writes the setting in a right-hand corner of the picture, unless the picture needs both.
+pub(super) fn draw_setting(lab: &Lab, picture: Rect, canvas: &mut Canvas<'_>) {
+    let Some(setting) = lab.lesson.setting.as_ref().filter(|_| !lab.is_at_start()) else {
+        return;
+    };
+    let words = format!("  {setting}");
+    let Some(left) = usize::from(picture.width).checked_sub(text::width(&words)) else {
+        return;
+    };
+    let corner = |row: u16| layout::indented(layout::row(picture, row), left as u16);
+    let is_blank = |area: &Rect| {
+        area.positions()
+            .all(|cell| canvas.buffer[cell].symbol() == " ")
+    };
+    let corners = [0, picture.height.saturating_sub(1)].map(corner);
+    if let Some(corner) = corners.into_iter().find(is_blank) {
+        canvas.text(corner, 0, &words, Tint::Plain);
+    }
+}
+
+/// Returns the lines under the picture, which take at most two thirds of its space.
 pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
     if !lab.lesson.is_shown || lab.is_at_start() || lab.prompt().is_some() {
         return Vec::new();
     }
     let body = layout::regions(model).body;
-    let setting = lab.lesson.setting.iter();
-    let setting = setting.flat_map(|words| text::wrap(words, body.width.into()));
-    let mut lines = Vec::from_iter(setting.map(|words| vec![(words, Tint::Dim)]));
+    let mut lines = Vec::new();
     if let Some(script) = lab.script().filter(|_| lab.is_at_answer()) {
         lines.extend(harm(lab).map(|harm| vec![(harm, Tint::Bad)]));
-        for group in &script.figures {
+        // A lone figure has nothing to be compared with, and the answer already states it.
+        for group in script
+            .figures
+            .iter()
+            .filter(|group| group.figures.len() > 1)
+        {
             lines.extend(group_lines(group, body.width.into()));
         }
         for (mark, words, tint) in other_seed(lab).into_iter().chain(chosen(lab)) {
@@ -81,24 +106,8 @@ fn harm(lab: &Lab) -> Option<String> {
     (!marks.is_empty()).then(|| marks.join("   "))
 }
 
-/// Returns a heading and a bar for each figure. A lone figure has nothing to be compared with.
+/// Returns a heading and a bar for each figure.
 fn group_lines(group: &FigureGroup, width: usize) -> Vec<Vec<(String, Tint)>> {
-    if let [figure] = &group.figures[..] {
-        let of = if figure.label.is_empty() {
-            String::new()
-        } else {
-            format!(" ({})", figure.label)
-        };
-        let room = width.saturating_sub(text::width(&figure.text) + text::width(&of) + 2);
-        let mut about = text::fit_clauses(group.about, room);
-        if about.ends_with('…') {
-            group.about.clone_into(&mut about);
-        }
-        let lines = text::hanging(&format!("{}  ", figure.text), &(about + &of), width);
-        let tinted =
-            |[label, words]: [String; 2]| vec![(label, Tint::Accent), (words, Tint::Plain)];
-        return lines.into_iter().map(tinted).collect();
-    }
     let (mut label_width, mut text_width, mut most) = (0, 0, 1);
     for figure in &group.figures {
         label_width = label_width

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use seedbed_explain::experiment::Variant;
-use seedbed_explain::lesson::{Figures, People, Script, Story, Topic, chronicle, explain_setting};
+use seedbed_explain::lesson::{Figures, People, Script, Story, Topic, chronicle, show_setting};
 use seedbed_model::catalog;
 use seedbed_model::file::Presentation;
 use seedbed_ordered::SortedMap;
@@ -37,6 +37,7 @@ const SMALL_LINES: usize = 12;
 /// The parts of the lesson that a finished run supplies.
 pub(super) struct Findings {
     stops: Vec<StopView>,
+    pictured: Option<Vec<StopView>>,
     beats: Vec<Instant>,
     script: Result<Script, String>,
     figures: Figures,
@@ -83,7 +84,7 @@ impl Findings {
                 SectionKind::Series(_) | SectionKind::Distribution(_)
             )
         });
-        let setting = (about.setting.as_ref()).map(|path| explain_setting(&about.current, path));
+        let setting = (about.setting.as_ref()).map(|path| show_setting(&about.current, path));
         let script = match &about.lesson {
             Some(lesson) => Script::follow(lesson, about.current.scenario(), finished, &story),
             None => Err("the scenario was changed".to_owned()),
@@ -95,7 +96,27 @@ impl Findings {
         let mut harms = story.incidents.clone();
         harms
             .retain(|harm| (harm.operation).is_none_or(|id| !figures.subject.wanted.contains(&id)));
+        // Unless a lesson chooses the picture, harm to a value is told through the values.
+        let harms_value = |harm: &Arc<IncidentView>| {
+            !matches!(harm.kind, IncidentKind::Outage | IncidentKind::MissedBound)
+        };
+        let walks_values = about.picture == MainPicture::Values
+            || about.is_unwritten && harms.iter().any(harms_value);
+        let values = (walks_values || about.has_values)
+            .then(|| finished.values(&about.keys, &harms))
+            .flatten();
+        let named = |stops: Vec<StopView>| {
+            Vec::from_iter(stops.into_iter().map(|mut stop| {
+                (stop.caption, stop.cause) = (people.name(&stop.caption), people.name(&stop.cause));
+                stop
+            }))
+        };
+        let has_scenes = script
+            .as_ref()
+            .is_ok_and(|script| !script.scenes.is_empty());
+        let walked = values.as_ref().filter(|_| walks_values && !has_scenes);
         Self {
+            pictured: walked.map(|picture| named(finished.story_in(picture, &story.stops))),
             setting: setting.and_then(Result::ok),
             figures,
             symptom,
@@ -109,20 +130,17 @@ impl Findings {
                 script.as_ref().ok(),
             ),
             script,
-            values: (about.keys.as_ref()).and_then(|keys| finished.values(keys, &harms)),
+            values,
             harmed: harmed(finished, &harms),
             has_keys,
             has_sections,
-            stops: Vec::from_iter(story.stops.into_iter().map(|mut it| {
-                (it.caption, it.cause) = (people.name(&it.caption), people.name(&it.cause));
-                it
-            })),
+            stops: named(story.stops),
         }
     }
 
     pub(super) fn record(self, lab: &mut Lab) {
         (lab.lesson.derived, lab.lesson.last_sections) = (self.stops, self.sections);
-        lab.lesson.script = Some(self.script);
+        (lab.lesson.script, lab.lesson.pictured) = (Some(self.script), self.pictured);
         lab.lesson.chronicle = Some(self.chronicle);
         lab.lesson.values = self.values.map(Arc::new);
         (lab.lesson.setting, lab.lesson.harmed) = (self.setting, self.harmed);
@@ -158,8 +176,12 @@ pub(super) struct About {
     original: Variant,
     current: Variant,
     picture: MainPicture,
-    /// The keys that the lesson asks for, or `None` if it has no values picture.
-    keys: Option<Vec<String>>,
+    /// Whether the lesson has neither moments nor a picture of its own.
+    is_unwritten: bool,
+    /// Whether a moment asks for the values picture.
+    has_values: bool,
+    /// The keys that the lesson asks for.
+    keys: Vec<String>,
     /// The setting that the lesson is about.
     setting: Option<String>,
     /// The written lesson, which is only about the original scenario.
@@ -171,12 +193,12 @@ impl About {
     pub(super) fn of(lab: &Lab) -> Self {
         let topic = &lab.lesson.topic;
         let mut pictures = topic.lesson.moments.iter().map(|moment| moment.shows);
-        let has_values = topic.picture == MainPicture::Values
-            || pictures.any(|picture| picture == Some(MainPicture::Values));
         Self {
+            is_unwritten: topic.lesson.moments.is_empty() && topic.lesson.shows.is_none(),
+            has_values: pictures.any(|picture| picture == Some(MainPicture::Values)),
             setting: topic.lesson.setting.clone(),
             subject: topic.lesson.subject.clone(),
-            keys: has_values.then(|| topic.lesson.keys.clone()),
+            keys: topic.lesson.keys.clone(),
             original: lab.branches.all[0].variant.clone(),
             current: lab.branches.current().variant.clone(),
             picture: lab.lesson.topic.picture,

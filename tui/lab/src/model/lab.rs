@@ -232,6 +232,7 @@ impl Lab {
         self.incident = 0;
         self.lesson.stops.clear();
         self.lesson.derived.clear();
+        self.lesson.pictured = None;
         self.lesson.harmed.clear();
         (self.lesson.script, self.lesson.values) = (None, None);
         self.lesson.last_sections.clear();

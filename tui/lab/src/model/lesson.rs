@@ -30,6 +30,8 @@ pub(crate) struct Lesson {
     pub(crate) has_walked: bool,
     /// The stops that are derived from the run.
     pub(crate) derived: Vec<StopView>,
+    /// The stops that are about the values picture, if the lesson walks through that.
+    pub(crate) pictured: Option<Vec<StopView>>,
     /// The stops of the story, once the outcome is known. The result follows the last one.
     pub(crate) stops: Vec<StopView>,
     /// The stop that the user went to last. Several stops can share a step.
@@ -55,7 +57,7 @@ pub(crate) struct Lesson {
     pub(crate) chronicle: Option<Chronicle>,
     /// The values picture of the whole run, once the outcome is known.
     pub(crate) values: Option<Arc<ValuesView>>,
-    /// The setting that the lesson is about, with its value and its meaning.
+    /// The setting that the lesson is about, with its value.
     pub(crate) setting: Option<String>,
     /// The picture that the user has asked for instead of the lesson's own.
     pub(crate) chosen_picture: Option<MainPicture>,
@@ -251,6 +253,7 @@ impl Lab {
                 picture: Some(picture),
                 ..
             }) => *picture,
+            _ if self.lesson.is_shown && self.lesson.pictured.is_some() => MainPicture::Values,
             _ => self.lesson.topic.picture,
         }
     }
@@ -316,7 +319,14 @@ impl Lab {
                     .map(|scene| scene.stop.clone())
                     .chain(it.answer_stop.clone()),
             ),
-            None => self.lesson.derived.clone(),
+            None => {
+                let pictured = self
+                    .lesson
+                    .pictured
+                    .as_ref()
+                    .filter(|_| self.lesson.is_shown);
+                pictured.unwrap_or(&self.lesson.derived).clone()
+            }
         };
         self.lesson.visited = None;
     }

@@ -5,6 +5,7 @@ mod branches;
 mod cures;
 mod driven;
 mod evidence;
+mod incident;
 mod leaders;
 mod lesson;
 mod lesson_steps;

@@ -59,13 +59,13 @@ fn anomalies_are_named_and_protections_differ_from_them() {
     answer("ddia/7-1", SMALL).shows("✗ lost update");
     answer("ddia/7-2", SMALL)
         .shows("✗ dirty read")
-        .shows("Hello uncommitted");
+        .shows("\"Hello\" uncommitted");
     answer("ddia/7-8", SMALL).shows("✗ write skew");
     answer("ddia/7-7", SMALL)
         .shows("✓ from its snapshot")
         .hides("✗");
     answer("ddia/7-10", SMALL)
-        .shows("✓ aborted: outdated read")
+        .shows("! aborted: outdated read")
         .hides("✗");
 }
 

@@ -23,7 +23,7 @@ use crate::{canvas, draw};
 /// The caption of the picture's axis, which no other picture has.
 const AXIS: &str = "not to scale";
 
-fn open(name: &str, text: &str, size: Size) -> TestDriver {
+pub(super) fn open(name: &str, text: &str, size: Size) -> TestDriver {
     let mut driver = TestDriver::empty(size, Parent::Shell);
     driver.host.opens_panels = false;
     let variant = Variant::parse(name, text).unwrap();
@@ -75,9 +75,9 @@ fn a_stale_read_lands_on_its_follower_and_is_harm_without_colour() {
     let mut driver = answer("ddia/5-3", SMALL);
     driver.shows("reads nothing").shows("●━✗ stale");
     let read = driver.find("●━✗");
-    assert_eq!(driver.find("◉").x, read.x);
     let follower = lane(&driver, "follower-1");
     let (before, after) = follower.split_once('◉').expect("the read lands here");
+    assert_eq!(before.chars().count(), usize::from(read.x));
     assert!(before.contains("nothing") && after.contains("Sounds good!"));
 }
 
@@ -281,14 +281,43 @@ fn keys_chooses_the_bands() {
 }
 
 #[test]
-fn setting_is_explained_with_the_answer() {
+fn a_setting_is_named_without_its_documentation() {
     let lesson = "answer = \"No.\"\nmoment = [{ step = 3, says = \"She looks.\" }]";
-    let explanation = "routing = any-follower: ";
-    own_answer(lesson).hides(explanation);
-    own_answer(&format!("{lesson}\nsetting = \"routing\"")).shows(explanation);
+    own_answer(lesson).hides("routing");
+    let named = picture(&own_answer(&format!("{lesson}\nsetting = \"routing\"")));
+    assert!(
+        named
+            .lines()
+            .any(|line| line.trim_end().ends_with("routing = any-follower")),
+        "{named}"
+    );
     let mistaken = own_answer(&format!("{lesson}\nsetting = \"rooting\""));
     let why = mistaken.host.lesson_length().unwrap_err();
     assert_eq!(why, "the scenario has no setting \"rooting\"");
+}
+
+#[test]
+fn the_legend_has_the_symbols_that_are_drawn_so_far() {
+    let mut driver = lesson("ddia/5-3", SMALL);
+    driver
+        .type_keys("nn")
+        .shows("▼▲ takes effect")
+        .hides("◉ is read");
+    at_answer(driver).shows("◉ is read").hides("is lost");
+}
+
+#[test]
+fn a_message_has_no_delay_until_it_arrives() {
+    let mut driver = lesson("ddia/5-3", SMALL);
+    driver.type_keys("nn").shows("on its way").hides("122 ms");
+    at_answer(driver).shows("on its way for 122 ms");
+}
+
+#[test]
+fn edits_of_one_text_keep_the_words_in_which_they_differ() {
+    let driver = answer("leaders/first-leader-down", LARGE);
+    assert!(lane(&driver, "leader-2").contains("\"… at nine.\""));
+    assert!(lane(&driver, "leader-3").contains("\"… and Eve, …\""));
 }
 
 fn hostile_text() -> impl Strategy<Value = String> {

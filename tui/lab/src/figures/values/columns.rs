@@ -303,8 +303,10 @@ impl Assignment<'_> {
         let can_join =
             !latest.has_change && matches!(latest.landing, None | Some(Landing::Written));
         let is_next = latest.landing.is_some() && self.is_uneventful(latest.when, when);
+        // The first value of a story that starts late needs no column, unless something precedes it.
+        let is_opening = !latest.has_change && self.columns.times.len() == 1;
         let column = match self.recent(when) {
-            _ if when == When::START => 0,
+            _ if when == When::START || is_opening => 0,
             _ if can_join && (self.is_quick(latest.when, when) || is_next) => latest.column,
             Some(recent) if recent > latest.column => recent,
             _ => self.open(when),

@@ -106,6 +106,8 @@ pub(super) struct Label {
     pub(super) row: i32,
     pub(super) anchor: Anchor,
     pub(super) text: String,
+    /// The start of a slow line's text, which is all that is known before the line arrives.
+    pub(super) early: String,
     /// The number of cells that it is given, which may be fewer than its text needs.
     pub(super) width: i32,
     /// The distance of its start from its column, once it is placed.
@@ -172,6 +174,7 @@ impl Labels<'_> {
             anchor,
             width: width(&text),
             text,
+            early: String::new(),
             offset: 0,
         });
         self.all.last_mut().expect("it was just added")
@@ -284,18 +287,20 @@ impl Labels<'_> {
                 )
                 .width = 1;
             }
-            let words = line_words(self.view, line, route.is_elbow, self.detail);
+            let [early, late] = line_words(self.view, line, route.is_elbow, self.detail);
+            let words = format!("{early}{late}");
             let has_room = self.detail.lines_avoid_text;
             match route.track.filter(|_| !words.is_empty()) {
                 Some(track) if route.is_elbow => {
-                    self.add(
+                    let label = self.add(
                         Owner::Line(index),
                         extent.from,
                         track,
                         Anchor::At(3),
                         format!(" {words} "),
-                    )
-                    .shrink_to(if has_room { i32::MAX } else { 0 });
+                    );
+                    label.shrink_to(if has_room { i32::MAX } else { 0 });
+                    label.early = early;
                 }
                 Some(track) => {
                     self.add(Owner::Line(index), extent.to, track, Anchor::Sliding, words);
@@ -354,7 +359,7 @@ pub(super) fn shorten(text: &str, columns: usize) -> String {
     let whole = text::fit(text, usize::MAX);
     match whole.strip_suffix(['"', ']']) {
         Some(rest) if text::width(&whole) > columns && columns > 4 => {
-            text::fit(rest, columns - 1) + &whole[rest.len()..]
+            text::fit(rest, columns - 1).replace("……", "…") + &whole[rest.len()..]
         }
         _ => text::fit(text, columns),
     }
@@ -411,22 +416,28 @@ fn is_held(view: &ValuesView, lane: usize, datum: &Datum) -> bool {
     changes.any(|change| change.lane == lane && change.values.contains(datum))
 }
 
-fn line_words(view: &ValuesView, line: &Line, is_elbow: bool, detail: Detail) -> String {
+/// Returns the words that are true from a line's departure, and those that its arrival adds.
+fn line_words(view: &ValuesView, line: &Line, is_elbow: bool, detail: Detail) -> [String; 2] {
     let carried = shorten(&line.carries.text, detail.value_width as usize);
     let is_slow = is_elbow && !is_quick(line.left, line.arrived);
     let delay = text::short(line.arrived.at.since(line.left.at));
+    let none = String::new;
     match (line.landing, needs_label(view, line)) {
-        (Landing::Lost, true) if !view.lanes[line.to].is_band => format!("{carried} never arrives"),
-        (Landing::Lost, true) => "never arrives".to_owned(),
-        (Landing::Lost, false) => String::new(),
-        (Landing::Read, false) if is_slow => format!("after {delay}"),
-        (_, true) if is_slow && detail.is_wordy => format!("{carried}, takes {delay}"),
-        (_, true) => carried,
-        (_, false) if is_slow && detail.is_wordy => format!("on its way for {delay}"),
-        (_, false) if is_slow && detail.lines_avoid_text => format!("takes {delay}"),
-        (_, false) if is_slow => delay,
-        (_, false) if is_elbow && detail.is_wordy => carried,
-        (_, false) => String::new(),
+        (Landing::Lost, true) if !view.lanes[line.to].is_band => {
+            [carried, " never arrives".to_owned()]
+        }
+        (Landing::Lost, true) => [none(), "never arrives".to_owned()],
+        (Landing::Lost, false) => [none(), none()],
+        (Landing::Read, false) if is_slow => [none(), format!("after {delay}")],
+        (_, true) if is_slow && detail.is_wordy => [carried, format!(", takes {delay}")],
+        (_, true) => [carried, none()],
+        (_, false) if is_slow && detail.is_wordy => {
+            ["on its way".to_owned(), format!(" for {delay}")]
+        }
+        (_, false) if is_slow && detail.lines_avoid_text => [none(), format!("takes {delay}")],
+        (_, false) if is_slow => [none(), delay],
+        (_, false) if is_elbow && detail.is_wordy => [carried, none()],
+        (_, false) => [none(), none()],
     }
 }
 

@@ -110,7 +110,14 @@ fn lay_out(view: &ValuesView, end: When, room: i32, height: i32) -> Layout<'_> {
     let mut columns = Columns::of(view, end);
     let [fuller @ .., briefest] = Detail::levels();
     loop {
-        let rows = Rows::of(view, &columns, height);
+        // The last row is for the legend, unless a lane needs it.
+        let mut rows = Rows::of(view, &columns, height - 1);
+        if rows.omitted > 0 {
+            let taller = Rows::of(view, &columns, height);
+            if taller.omitted < rows.omitted {
+                rows = taller;
+            }
+        }
         let pack = |detail| Spacing::tightest(view, &columns, &rows, detail);
         let tightest = pack(briefest);
         let best = || {

@@ -31,6 +31,8 @@ struct Holding {
     text: String,
     /// Whether the story has written or read them. Of the others, only the latest matter.
     is_used: bool,
+    /// The unused contents that these replaced.
+    replaced: Option<(When, String)>,
 }
 
 impl Bands {
@@ -61,11 +63,12 @@ impl Bands {
         };
         let text = Vec::from_iter(items.values().cloned()).join(", ");
         let holdings = self.holdings.entry(node).or_default();
-        holdings.pop_if(|last| !last.is_used);
+        let replaced = holdings.pop_if(|last| !last.is_used);
         holdings.push(Holding {
             when,
             text,
             is_used: false,
+            replaced: replaced.map(|last| (last.when, last.text)),
         });
         true
     }
@@ -85,6 +88,23 @@ impl Bands {
         last.is_used = true;
         let text = last.text.clone();
         self.datum(&text)
+    }
+
+    /// Keeps what a change at `now` replaced, so that the change does not seem larger than it was.
+    fn keep_replaced(&mut self, node: NodeId, now: When) {
+        let holdings = self.holdings.entry(node).or_default();
+        let last = holdings.last_mut().filter(|last| last.when.at == now.at);
+        if let Some((when, text)) = last.and_then(|last| last.replaced.take()) {
+            holdings.insert(
+                holdings.len() - 1,
+                Holding {
+                    when,
+                    text,
+                    is_used: true,
+                    replaced: None,
+                },
+            );
+        }
     }
 
     pub(super) fn last_change(&self, node: NodeId) -> When {
@@ -125,6 +145,7 @@ impl Bands {
 impl<'a> Story<'a> {
     /// Returns the colour of a band's contents, for a line. The band itself has the words.
     pub(super) fn colour(&mut self, node: NodeId) -> Datum {
+        self.bands.keep_replaced(node, self.now.when);
         let (text, hue) = (String::new(), self.bands.keep(node).hue);
         Datum { text, hue }
     }
@@ -134,11 +155,12 @@ impl<'a> Story<'a> {
         let mut datum = self.carried(request, record);
         if self.scope.keys.len() > 1 && !self.scope.shows_clients {
             datum = self.bands.datum(self.key_of(request));
+            datum.text = format!("“{}”", datum.text);
         } else if let Some(value) = record.and_then(|record| self.settings.read_as_written(record))
         {
             datum.text = self.describe(self.key_of(request), &value, None);
         }
-        if datum.text.len() > ARGUMENT_CHARS_MAX {
+        if datum.text.chars().count() > ARGUMENT_CHARS_MAX {
             datum.text.clear();
         }
         datum

@@ -101,7 +101,7 @@ fn title(shown: &[&Log], state: &State<'_>) -> String {
         } else {
             " · no commit wait"
         };
-        title += &format!(" · assumes clocks are within {error}{wait}");
+        title += &format!(" · timestamp = clock + {error} of uncertainty{wait}");
     }
     title
 }

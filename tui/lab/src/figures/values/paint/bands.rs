@@ -116,10 +116,11 @@ impl<'a> Painter<'a, '_> {
             let (x, goes_down) = (self.x(column), from.main < rows.main);
             let ink = match self.line_ink(line) {
                 Ink::Tint(tint) => Ink::TintOnBand(tint, hue_at(x)),
-                _ => Ink::Mixed {
-                    glyph: line.carries.hue,
+                Ink::Value(glyph) => Ink::Mixed {
+                    glyph,
                     band: hue_at(x),
                 },
+                ink => ink,
             };
             let takes_effect = segments.iter().any(|segment| segment.from == x);
             self.canvas.glyph(
@@ -214,9 +215,12 @@ impl<'a> Painter<'a, '_> {
         } else {
             ""
         };
-        let ends = whole
-            .char_indices()
-            .map(|(index, _)| format!("{opening}…{}", &whole[index..]));
+        let ends = whole.char_indices().map(|(index, _)| {
+            format!(
+                "{opening}…{}",
+                whole[index..].trim_start_matches([' ', '…'])
+            )
+        });
         { ends }
             .find(|end| text::width(end) <= columns)
             .unwrap_or(start)

@@ -4,14 +4,15 @@ use seedbed_view::view::values::{Landing, Line};
 
 use super::{Layout, Painter};
 use crate::figures::canvas::point;
-use crate::theme::{Ink, Tint};
+use crate::theme::Ink;
 
 impl Painter<'_, '_> {
+    /// Returns the colour of a line. The lines of one request overlap, so they share its colour.
     pub(super) fn line_ink(&self, line: &Line) -> Ink {
         let mut requests = self.layout.view.requests.iter();
         let own = requests.rfind(|request| request.lane == line.from && request.begun <= line.left);
-        match own.map(|request| self.request_ink(request)) {
-            Some(Ink::Tint(Tint::Bad)) if line.landing == Landing::Read => Tint::Bad.into(),
+        match own {
+            Some(read) if read.is_result && line.landing == Landing::Read => self.request_ink(read),
             _ => Ink::Value(line.carries.hue),
         }
     }

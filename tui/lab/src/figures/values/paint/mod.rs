@@ -1,6 +1,7 @@
 //! Draws a story that has been laid out, up to the present.
 
 mod bands;
+mod legend;
 mod lines;
 
 use seedbed_sim::Instant;
@@ -37,6 +38,7 @@ pub(super) fn paint(canvas: &mut Canvas<'_>, layout: &Layout<'_>, left: i32, now
     painter.front = painter.find_front();
     painter.names();
     painter.axis();
+    painter.legend(layout.rows.axis + 1);
     painter.request_bars();
     painter.period_lines();
     painter.lines();
@@ -294,8 +296,15 @@ impl<'a> Painter<'a, '_> {
             Owner::Line(index) => {
                 let line = &view.lines[index];
                 let is_elbow = self.layout.rows.routes[index].is_some_and(|route| route.is_elbow);
+                if !self.has_come(line.arrived) && !words.is_empty() {
+                    words = text::fit(&format!(" {} ", label.early), label.width as usize);
+                }
                 (
-                    if is_elbow { line.left } else { line.arrived },
+                    if is_elbow && !label.early.is_empty() {
+                        line.left
+                    } else {
+                        line.arrived
+                    },
                     self.line_ink(line),
                 )
             }

@@ -6,17 +6,13 @@ use seedbed_view::view::values::{Change, Datum, Landing};
 
 use super::{Fact, Lock, Progress, Story};
 
-/// Marks an abort as a protection if it guards against an anomaly or ends a deadlock.
-pub(super) fn abort(cause: Cause) -> Mark {
-    let (sign, reason) = match cause {
-        Cause::Serialization => (Sign::Protection, "outdated read"),
-        Cause::WriteConflict | Cause::Deadlock | Cause::Wounded | Cause::Died => {
-            (Sign::Protection, cause.name())
-        }
-        Cause::Requested | Cause::Condition => return Sign::Routine.mark("rolls back"),
-        _ => (Sign::Trouble, cause.name()),
-    };
-    sign.mark(format!("aborted: {reason}"))
+/// Marks an abort. It may prevent an anomaly, but it is a failure for its client.
+fn abort(cause: Cause) -> Mark {
+    match cause {
+        Cause::Requested | Cause::Condition => Sign::Routine.mark("rolls back"),
+        Cause::Serialization => Sign::Trouble.mark("aborted: outdated read"),
+        _ => Sign::Trouble.mark(format!("aborted: {}", cause.name())),
+    }
 }
 
 impl Story<'_> {
@@ -98,14 +94,21 @@ impl Story<'_> {
         }
     }
 
-    /// Ends the request that is waiting, or else the commit, with a failure.
-    pub(super) fn fail(&mut self, own: &mut Progress, mark: Mark) {
+    /// Ends the request that is waiting, or else the commit, with an abort or without a reply.
+    pub(super) fn fail(&mut self, own: &mut Progress, cause: Option<Cause>) {
+        let mark = cause.map_or(Sign::Trouble.mark("no reply"), abort);
         let waiting = own.waiting.take();
         own.ending = own.ending.or(waiting);
         if own.ending.is_none() {
-            let verb = match mark.sign {
-                Sign::Routine => "stops",
-                Sign::Protection if own.locks.is_empty() => "tries to write",
+            let verb = match cause {
+                Some(Cause::Requested | Cause::Condition) => "stops",
+                Some(
+                    Cause::Serialization
+                    | Cause::WriteConflict
+                    | Cause::Deadlock
+                    | Cause::Wounded
+                    | Cause::Died,
+                ) if own.locks.is_empty() => "tries to write",
                 _ if own.locks.is_empty() => "continues",
                 _ => "tries to commit",
             };

@@ -140,8 +140,8 @@ impl<'a> Story<'a> {
             | Note::Ended {
                 outcome: Some(Err(cause)),
                 ..
-            } => self.fail(own, endings::abort(*cause)),
-            Note::Ended { outcome: None, .. } => self.fail(own, Sign::Trouble.mark("no reply")),
+            } => self.fail(own, Some(*cause)),
+            Note::Ended { outcome: None, .. } => self.fail(own, None),
             Note::Vacuumed { .. } if own.locks.is_empty() => {
                 let words = format!(
                     "{}'s snapshot keeps old versions",
@@ -295,7 +295,14 @@ impl<'a> Story<'a> {
 
     fn datum(&mut self, value: Option<&Bytes>) -> Datum {
         value.map_or(Datum::colourless("nothing"), |value| {
-            self.palette.datum(plain(value))
+            // Without quotes, a value such as `bob` would read as the name of a client.
+            let text = plain(value);
+            let is_number = text.parse::<i64>().is_ok();
+            self.palette.datum(if is_number {
+                text
+            } else {
+                format!("\"{text}\"")
+            })
         })
     }
 

@@ -15,7 +15,10 @@ impl Story<'_> {
             // Writes that nothing comes between are one step of the story.
             let is_new_row = own.locks.iter().all(|lock| lock.lane != lane);
             if let Some(write) = self.last_write(own).filter(|_| is_new_row) {
-                write.object.text += &format!(", {}", value.text);
+                // The lines show which rows get the same value.
+                if write.object != value {
+                    write.object.text += &format!(", {}", value.text);
+                }
                 self.now = write.ended;
             } else if let Some(index) = self.request(own, "", value.clone()) {
                 let verb = &mut self.view.requests[index].verb;
