@@ -74,7 +74,7 @@ impl<'a> Figure<'a> {
             Self::Logs(view) => 3 + 2 * view.logs.len(),
             Self::Quorums(_) => 13,
             Self::Versions(_) => 15,
-            Self::Partitions(_) => 12,
+            Self::Partitions(_) => 10,
             Self::Series(chart) => chart.lines_min(),
             Self::Distribution(chart) => chart.lines_min(),
         }

@@ -210,6 +210,7 @@ fn figure_height(figure: &Figure<'_>, room: usize) -> Option<usize> {
         Figure::Series(_) => Some(least.max(room * 2 / 3)),
         Figure::Distribution(_) => Some(least.max(room)),
         Figure::Logs(_) => (least <= room).then_some(room),
+        Figure::Partitions(_) => (least <= room).then(|| least.max(room * 2 / 3)),
         _ => (least + TABLE_LINES_MIN <= room).then(|| least.max(room / 2)),
     }
 }

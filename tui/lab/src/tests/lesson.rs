@@ -273,9 +273,8 @@ fn the_effects_are_shown_even_if_the_original_never_ran_to_its_end() {
 #[test]
 fn the_pictures_show_indexes_load_offsets_versions_and_doubt() {
     for (name, millis, keys, words) in [
-        ("partitions/ghost-entries", 202, "b", "191 (ghost)"),
         ("partitions/ghost-entries", 202, "", "191 not removed yet"),
-        ("ddia/6-4", 100, "b", "each node indexes its own rows"),
+        ("ddia/6-4", 100, "", "index of red: 191, 306"),
         ("partitions/hot-key", 1_000, "", "✗ hot: "),
         (
             "broker/poison-record",

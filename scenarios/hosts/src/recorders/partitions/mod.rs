@@ -1,4 +1,4 @@
-//! The sections of a partitioned cluster: a chart of each node's ranges and load, and a table of
+//! The sections of a partitioned cluster: a view of each node's ranges and load, and a table of
 //! the partitions. Both show what each node believes, so a range can appear with two owners.
 //!
 //! - `activity.rs` remembers the recent requests and the moves.
@@ -93,10 +93,7 @@ impl Recorder<Node> for RequestCounts {
         );
         let (title, summary) = (view.ranges.title.clone(), view.ranges.aside.clone());
         let partitions = ProtocolSection::new(title, summary, SectionKind::Partitions(view));
-        let mut sections = vec![partitions.with_reported(true)];
-        sections.extend(index_entries::section(state, settings(state)));
-        sections.push(self.table(state, &claims));
-        sections
+        vec![partitions.with_reported(true), self.table(state, &claims)]
     }
 
     fn fork(&self) -> Box<dyn Recorder<Node>> {
