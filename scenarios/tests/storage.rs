@@ -4,7 +4,8 @@ use seedbed_model::file;
 use seedbed_session::{self as session, Keep, Session};
 use seedbed_sim::{Instant, NodeId, Seed, Span};
 use seedbed_test_size::size;
-use seedbed_view::view::{ShapeView, StorageView, Window};
+use seedbed_view::view::engine_run::{Aspect, EngineRun};
+use seedbed_view::view::{ShapeView, StorageView};
 
 /// A scenario with a B-tree leader, an LSM tree follower and a hash-indexed log follower. The last
 /// of these crashes and restarts.
@@ -56,15 +57,10 @@ fn open() -> Session {
 }
 
 fn storage(run: &Session, nodes: [Option<NodeId>; 2]) -> Vec<StorageView> {
-    let window = Window {
-        from: run.now(),
-        to: run.now(),
-        columns: 1,
-        rows: 1,
-        storage: nodes,
-        logs: false,
-    };
-    run.view(window).storage
+    let nodes = nodes.into_iter().flatten();
+    nodes
+        .filter_map(|node| run.storage_view(node, None))
+        .collect()
 }
 
 fn all(run: &Session) -> Vec<StorageView> {
@@ -195,4 +191,41 @@ fn what_happens_inside_engines_is_told_with_its_time() {
         opened.is_some_and(|event| event.at >= at(1_000)),
         "{events:?}"
     );
+}
+
+fn catalog_run(name: &str, aspect: Aspect, node: u32) -> EngineRun {
+    let text = seedbed_model::catalog::find(name).unwrap().text;
+    let mut run = session::open(
+        name,
+        file::parse(name, text).unwrap(),
+        Seed(1),
+        Keep::Everything,
+    );
+    run.run_to_end();
+    run.engine_run(NodeId(node), aspect).unwrap()
+}
+
+#[test]
+fn the_torn_page_of_a_picture_is_the_one_that_the_engine_refuses() {
+    let run = catalog_run("storage/torn-page-without-images", Aspect::TornPages, 1);
+    let EngineRun::Crashes(view) = run else {
+        panic!("{run:?}");
+    };
+    let last = view.crashes.last().unwrap();
+    // The engine reports damage at byte 53,248.
+    assert!(last.is_torn[53_248 / 4_096], "{last:?}");
+    assert_eq!(last.restart.map(|(_, is_open)| is_open), Some(false));
+}
+
+#[test]
+fn ascending_keys_go_to_the_last_leaf_and_leave_the_others_full() {
+    let run = catalog_run("storage/sequential-inserts", Aspect::Fill, 0);
+    let EngineRun::Leaves(view) = run else {
+        panic!("{run:?}");
+    };
+    let (older, newest) = view.leaves.split_at(view.leaves.len() - 2);
+    assert!(view.is_ascending && newest[1].is_recent);
+    assert!(older.iter().all(|leaf| !leaf.is_recent), "{older:?}");
+    let full = older.iter().filter(|leaf| leaf.fill_per_mille > 850);
+    assert!(full.count() * 10 > older.len() * 9, "{older:?}");
 }

@@ -78,7 +78,6 @@ fn windows(run: &Session) -> [Window; 3] {
         to,
         columns,
         rows,
-        storage: [None; 2],
         logs: false,
     };
     [

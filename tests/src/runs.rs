@@ -70,7 +70,6 @@ pub fn everything(run: &Session) -> Window {
         to: run.now(),
         columns: 40,
         rows: u16::MAX,
-        storage: [None; 2],
         logs: false,
     }
 }

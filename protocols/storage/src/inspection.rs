@@ -145,6 +145,8 @@ pub struct LogShape {
     pub segments: u64,
     /// The total size of the log files, in bytes.
     pub bytes: u64,
+    /// The number of bytes written to the log since the engine was opened.
+    pub written_bytes: u64,
     /// The batch after which recovery would start replaying the log.
     pub redo_after: u64,
     /// The number of log bytes that recovery would replay.

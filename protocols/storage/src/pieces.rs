@@ -11,6 +11,8 @@ use crate::pages::{Kind, PageNo, PageRef, ReadPages};
 pub struct Piece {
     /// The name, such as `table 3`.
     pub name: String,
+    /// The number in the name, or 0 for a memtable.
+    pub number: u64,
     /// The records, in the order in which they are stored.
     pub records: Vec<PieceRecord>,
     /// The upper limit of each block of a table, or the separators of an inner page.
@@ -38,6 +40,13 @@ impl Piece {
         }
     }
 
+    pub(crate) fn numbered(noun: &str, number: u64) -> Self {
+        Self {
+            number,
+            ..Self::named(format!("{noun} {number}"))
+        }
+    }
+
     pub(crate) fn add(&mut self, key: &[u8], value: Option<&[u8]>, offset: Option<u64>) {
         let (key, value) = (
             Bytes::copy_from_slice(key),
@@ -54,7 +63,7 @@ pub(crate) fn of_tree(
     no: PageNo,
 ) -> Result<Vec<Piece>, EngineError> {
     let page = PageRef::clone(store.page(disk, no)?);
-    let mut pieces = vec![Piece::named(format!("page {}", no.0))];
+    let mut pieces = vec![Piece::numbered("page", no.0.into())];
     let keys = (0..page.count()).map(|it| page.key(it).inline);
     if page.kind() == Some(Kind::Inner) {
         pieces[0].index.extend(keys.map(Bytes::copy_from_slice));

@@ -45,6 +45,24 @@ impl EngineEvents {
         }
     }
 
+    /// Returns the time at which a replica's engine was last opened.
+    pub(super) fn opened_at(&self, replica: usize) -> Option<Instant> {
+        let mut changes = self.0[replica].changes.iter().rev();
+        Some(changes.find(|change| change.before.is_none())?.at)
+    }
+
+    /// Returns the times of the events in which a replica's engine ended a flush or a merge.
+    pub(super) fn compactions(&self, replica: usize) -> Vec<Instant> {
+        let jobs = |counters: Milestones| counters.flushes + counters.merges;
+        let has_compacted = |change: &&Change| {
+            change
+                .before
+                .is_some_and(|before| jobs(before) < jobs(change.after))
+        };
+        let changes = self.0[replica].changes.iter().filter(has_compacted);
+        changes.map(|change| change.at).collect()
+    }
+
     /// Returns at most `most` of the latest events in a replica's engine, newest first.
     pub(super) fn latest(&self, replica: usize, most: usize) -> Vec<EventView> {
         let changes = self.0[replica].changes.iter().rev();

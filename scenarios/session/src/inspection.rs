@@ -109,9 +109,9 @@ impl Session {
     }
 
     /// Returns a replica's storage engine. An LSM tree includes the path that a read of `key` would
-    /// take now, whereas [`View::storage`] uses the key of the latest read.
-    pub fn storage_view(&self, node: NodeId, key: &str) -> Option<StorageView> {
-        insides::view(&self.plan, &self.core, node, Some(key))
+    /// take now, which defaults to the key of the latest read.
+    pub fn storage_view(&self, node: NodeId, key: Option<&str>) -> Option<StorageView> {
+        insides::view(&self.plan, &self.core, node, key)
     }
 
     /// Returns the flushes, merges and other events of a replica's storage engine, newest first.

@@ -32,6 +32,7 @@ mod doubts;
 mod driver;
 pub mod effects;
 mod engine_events;
+mod engine_runs;
 mod event_text;
 mod events;
 pub mod evidence;

@@ -12,7 +12,7 @@ use seedbed_sim::NodeId;
 use seedbed_storage::{Inspection, Structure};
 use seedbed_store::store::view::plain_key;
 use seedbed_text::words::plural;
-use seedbed_view::view::{FactKind, FactView, InsideView, PartKind, ShapeView};
+use seedbed_view::view::{FactKind, FactView, InsideView, PartKind, ShapeView, Work};
 
 use super::core::Core;
 use super::plan::Plan;
@@ -82,6 +82,9 @@ impl ReadPath {
                 part.kind = PartKind::Other;
             }
             bars.legend.push((PartKind::Other, "on the read path"));
+        }
+        if let Work::Lsm(work) = &mut inside.work {
+            work.skipped_on_path = self.skipped_count;
         }
         let fact = FactView {
             label: "read path".to_owned(),

@@ -63,7 +63,6 @@ pub(super) fn view(plan: &Plan, core: &Core, window: Window, cache: &mut ViewCac
             .collect(),
         in_flight: message_views(core),
         log: latest_log_lines(plan, core, window),
-        storage: super::insides::views(plan, core, window),
         sections: if window.logs {
             charts(plan, core, cache)
         } else {

@@ -192,9 +192,6 @@ pub(crate) fn pictures(model: &Model, lab: &Lab) -> (Rect, Option<Rect>) {
     (split_top(bottom, 1).1, Some(split_top(top, 1).1))
 }
 
-/// The number of lines for the keys of an engine, in a lesson that has room for a second picture.
-const KEYS_LINES: u16 = 16;
-
 /// The number of lines above the panels.
 const LAB_HEADER: u16 = 3;
 
@@ -216,13 +213,7 @@ fn divide(model: &Model, header_lines: u16, mut footer_lines: u16) -> Regions {
 pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
     if lab.zoomed || lab.lesson.is_shown {
         let (picture, _) = pictures(model, lab);
-        let mut rows = vec![vec![(lab.focus, picture)]];
-        // An engine's keys leave room for its files and its costs.
-        let has_keys = lab.lesson.is_shown && lab.lesson.has_keys && lab.focus == Sections;
-        if has_keys && lab.shown_playground().is_none() && picture.height >= 2 * KEYS_LINES {
-            let (keys, storage) = split_top(picture, KEYS_LINES);
-            rows = vec![vec![(lab.focus, keys)], vec![(Storage, storage)]];
-        }
+        let rows = vec![vec![(lab.focus, picture)]];
         return LabLayout { rows };
     }
     let layout = arrange(model, lab, lab.guest);

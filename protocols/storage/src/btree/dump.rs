@@ -1,7 +1,7 @@
 //! Inspection of a page B-tree. This module verifies all invariants, dumps the files as text, and
 //! describes the tree's shape for display in panels.
 
-use seedbed_sim::Disk;
+use seedbed_sim::{Disk, OpenMode};
 
 use super::BTreeEngine;
 use super::header::TREE_KIND;
@@ -12,9 +12,27 @@ use crate::inspection::{LogShape, PageShape, PoolShape, Structure, TreeShape};
 use crate::pages::check::{
     Census, VisitedPages, check, check_current, count_by_scan, dump_page, same_in_file,
 };
+use crate::pages::file::PageFile;
 use crate::pages::meta::{self, META_PAGES};
 use crate::pages::{Kind, PAGE_BYTES, PageNo, PageRef, ReadPages};
-use crate::{Engine, EngineError, Inspection};
+use crate::{Engine, EngineError, Inspection, Planted};
+
+/// Returns whether each page of the tree in the file `name` is damaged, without opening the engine.
+/// The meta pages, and pages that were never written, count as intact.
+///
+/// # Errors
+/// Returns an error if the file is missing or can't be read.
+pub fn damaged_pages(disk: &mut dyn Disk, name: &str) -> Result<Vec<bool>, EngineError> {
+    let handle = disk.open(name, OpenMode::Existing)?;
+    let count = disk.len(handle)?.div_ceil(PAGE_BYTES as u64) as u32;
+    let (mut file, mut damaged) = (PageFile::new(name, handle, Planted::default()), Vec::new());
+    for no in (0..count).map(PageNo) {
+        let is_written = file.read_raw(disk, no)?.iter().any(|byte| *byte != 0);
+        damaged.push(no.0 >= META_PAGES && is_written && file.read(disk, no).is_err());
+    }
+    disk.close(handle)?;
+    Ok(damaged)
+}
 
 /// Reads and verifies every page and every frame, and returns statistics on the tree's structure.
 pub(super) fn verify(store: &mut Store, disk: &mut dyn Disk) -> Result<Census, EngineError> {
@@ -217,6 +235,7 @@ pub(super) fn inspect(engine: &BTreeEngine) -> Inspection {
             log: Some(LogShape {
                 segments: store.log.count(),
                 bytes: store.log.stored_bytes(),
+                written_bytes: store.log.written_bytes(),
                 redo_after: store.meta.redo,
                 redo_bytes: store.log.bytes_since(store.meta.redo),
                 checkpoints: engine.checkpoints.count,

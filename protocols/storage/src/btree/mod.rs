@@ -128,8 +128,12 @@ use super::{
     check_batch,
 };
 
+pub use self::dump::damaged_pages;
 pub(crate) use self::salvage::salvage;
 pub use self::segments::LOG_KIND;
+
+/// The name of the file of pages, after any prefix.
+pub const FILE_NAME: &str = "engine.btree";
 
 /// The tuning options of a page B-tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -52,7 +52,7 @@ pub(super) fn open_sound(
         on_corruption: OnCorruption::Refuse,
         ..options.clone()
     };
-    let name = format!("{}engine.btree", options.file_prefix);
+    let name = format!("{}{}", options.file_prefix, super::FILE_NAME);
     let mut recovery = Recovery::default();
     let mut frames = Vec::new();
     let numbers = Segments::list(disk, options)?;

@@ -106,7 +106,7 @@ impl HashEngine {
         let (mut pieces, planted) = (Vec::new(), self.planted);
         for number in self.order.clone() {
             let segment = self.segment_mut(number);
-            let mut piece = Piece::named(format!("segment {}", segment.last));
+            let mut piece = Piece::numbered("segment", segment.last);
             segment
                 .log
                 .walk(disk, FILE_HEADER_BYTES, |offset, payload| {

@@ -305,7 +305,7 @@ impl LsmEngine {
             .iter()
             .flat_map(|it| it.tables.iter())
         {
-            let mut piece = Piece::named(format!("table {}", table.id.0));
+            let mut piece = Piece::numbered("table", table.id.0);
             piece.index =
                 Vec::from_iter((0..table.block_count()).map(|it| table.separator(it).into()));
             piece.passes_filter =

@@ -5,6 +5,7 @@ use seedbed_checkers::checkers::{self, Expectation, ExpectedVerdict, isolation::
 use seedbed_model::file::{Presentation, Scenario, ScenarioFile, edit};
 use seedbed_session::directions::measure_label;
 use seedbed_view::view::MainPicture;
+use seedbed_view::view::engine_run::Aspect;
 
 use crate::experiment::Variant;
 
@@ -49,6 +50,8 @@ pub struct Topic {
     pub replicas: Vec<usize>,
     /// The first node of the component that is open at the start, if the system has components.
     pub component: Option<usize>,
+    /// What a picture of those replicas' engines compares.
+    pub aspect: Aspect,
     /// The written lesson.
     pub lesson: Presentation,
     /// Whether the panels have a table that stands for the values picture.
@@ -96,6 +99,7 @@ impl Topic {
                 })
                 .map(|it| it.nodes[0].index()),
             replicas,
+            aspect: super::engines::aspect(scenario, &lesson),
             lesson,
         }
     }

@@ -27,6 +27,8 @@ pub struct Presentation {
     /// The setting that the lesson is about.
     pub setting: Option<String>,
     pub situation: Option<String>,
+    /// The title of the suggestion whose run the answer's picture draws beside this one.
+    pub beside: Option<String>,
     pub answer: Option<String>,
     pub moments: Vec<Moment>,
     /// The claims that say what the question asks about, and which outcome is wanted.
@@ -62,6 +64,7 @@ impl Presentation {
                 keys: root.or("keys", Vec::new(), |it| keys().read(it)),
                 setting: prose("setting", question()),
                 situation: prose("situation", question()),
+                beside: prose("beside", question()),
                 answer: prose("answer", moments::sentence(None)),
                 moments: moments::read(&root, None),
                 subject: root.or("subject", Vec::new(), |it| claims::subject(None).read(it)),

@@ -90,6 +90,8 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
         answer: presentation::question().optional() => head.presentation.answer;
         /// Up to three [claims](../writing-lessons.md#the-subject) that say what the question asks about.
         subject: claims::subject(None).or(Vec::new()) => head.presentation.subject;
+        /// The title of a suggestion, whose run the answer's picture of an engine draws beside this one.
+        beside: presentation::question().optional() => head.presentation.beside;
         /// The number of the exercise to which the lesson leads.
         exercise: presentation::exercise().optional() => head.presentation.exercise;
         /// How long the scenario runs.

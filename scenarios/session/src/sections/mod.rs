@@ -18,7 +18,6 @@
 pub(super) mod anomaly;
 mod by_node;
 mod components;
-mod keys;
 
 use std::sync::Arc;
 
@@ -65,7 +64,7 @@ pub(super) fn sections(
     (core.requests.clone()).add_sections(&plan.scenario, history, now, &mut sections);
     sections.extend(components::sections(plan, core, cache));
     sections.splice(..0, insides::section(plan, core, key));
-    sections.splice(..0, keys::section(plan, core));
+    sections.splice(..0, insides::keys_section(plan, core));
     sections
 }
 

@@ -6,11 +6,12 @@ use seedbed_sim::{Disk, DiskCounters};
 use seedbed_storage::EngineKind;
 use seedbed_text::words::{list, plural};
 use seedbed_view::view::bytes;
-use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
+use seedbed_view::view::keys::{KeysView, Part, PartKind, Record};
 use seedbed_view::view::marks::Sign;
 
 use super::engine::Store;
-use super::{Command, Step, parts};
+use super::{Command, Step};
+use crate::store::view::keys;
 
 /// The number of names or keys that a sentence lists.
 const LISTED_MAX: usize = 4;
@@ -28,32 +29,35 @@ impl Change {
 }
 
 /// Draws an engine that has had no command.
-pub(super) fn empty(store: &Store) -> EngineDrawing {
-    EngineDrawing {
-        title: title(store.kind),
+pub(super) fn empty(store: &Store) -> KeysView {
+    KeysView {
+        title: keys::title(store.kind).unwrap_or_default(),
         sentence: "The store is empty.".to_owned(),
         costs: "no rows written".to_owned(),
-        focus: String::new(),
-        change: "",
-        before: Vec::new(),
-        after: parts::read(store, None),
+        after: store.parts(None),
         log: log(store, usize::MAX, false),
+        ..KeysView::default()
     }
 }
 
 /// Runs a step, and draws its effect.
-pub(super) fn run(store: &mut Store, step: &Step) -> EngineDrawing {
+pub(super) fn run(store: &mut Store, step: &Step) -> KeysView {
     let (command, start) = (&step.command, store.clone());
     let rows = store.request(command);
     // A write reshapes a tree at once. The other engines change shape in the background afterwards.
     let is_tree = matches!(store.kind, EngineKind::BTree | EngineKind::Cow);
     let is_write = matches!(command, Command::Put { .. } | Command::Delete { .. });
-    let mut before = parts::read(if is_write && !is_tree { store } else { &start }, None);
+    let mut before = if is_write && !is_tree {
+        &*store
+    } else {
+        &start
+    }
+    .parts(None);
     store.finish(step);
     let wanted = command
         .key()
         .filter(|_| matches!(command, Command::Get { .. }));
-    let mut after = parts::read(store, wanted);
+    let mut after = store.parts(wanted);
     mark_changes(&mut before, &after, command);
     mark_changes(&mut after, &before, command);
 
@@ -96,8 +100,8 @@ pub(super) fn run(store: &mut Store, step: &Step) -> EngineDrawing {
         .filter(|_| *command != Command::Crash)
         .or(command.key())
         .or(latest);
-    EngineDrawing {
-        title: title(store.kind),
+    KeysView {
+        title: keys::title(store.kind).unwrap_or_default(),
         sentence: format!("{command}: {sentence}."),
         costs: costs(start.disk.counters(), store),
         focus: focus.unwrap_or_default().to_owned(),
@@ -105,15 +109,6 @@ pub(super) fn run(store: &mut Store, step: &Step) -> EngineDrawing {
         change: change.map_or("", |change| change.name),
         after,
         log,
-    }
-}
-
-fn title(kind: EngineKind) -> &'static str {
-    match kind {
-        EngineKind::Hash => "Hash index",
-        EngineKind::Lsm => "LSM tree",
-        EngineKind::BTree => "B-tree",
-        _ => "Copy-on-write B-tree",
     }
 }
 

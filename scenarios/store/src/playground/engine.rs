@@ -15,9 +15,10 @@ use seedbed_storage::{
     Bounds, Engine, EngineError, EngineKind, EngineOptions, Lsn, ScanDirection, Structure,
     open_engine,
 };
-use seedbed_view::view::drawings::engine::Record;
+use seedbed_view::view::keys::{Part, PartKind, Record};
 
 use super::{Command, Step};
+use crate::store::view::keys::{self, Spelling};
 
 /// The engines that have a picture.
 pub(super) const KINDS: [EngineKind; 4] = [
@@ -159,6 +160,31 @@ impl Store {
             (self.engine).scan(&mut self.disk, None, bounds, forward, usize::MAX, &mut rows);
         scanned.expect(NEVER_FAILS);
         Vec::from_iter(rows.iter().map(|row| record(&row.key, Some(&row.value))))
+    }
+
+    /// Returns the parts of the engine. Those of an LSM tree say how a get of `wanted` fares in them.
+    pub(super) fn parts(&self, wanted: Option<&str>) -> Vec<Part> {
+        // Reading costs bytes and fills caches, so a copy does it.
+        let mut store = self.clone();
+        let key = padded_key(wanted.unwrap_or_default());
+        let pieces = store.engine.pieces(&mut store.disk, &key);
+        let structure = store.engine.inspect().structure;
+        let spelling = Spelling {
+            key: |key| Some(unpadded(key)),
+            value: unpadded,
+        };
+        let wanted = wanted.map(|_| &*key);
+        let mut parts = keys::parts(&pieces.expect(NEVER_FAILS), &structure, wanted, spelling);
+        // The leaves lack their values, which a scan returns in the same order.
+        if matches!(structure, Structure::Tree(_)) {
+            let leaves = parts.iter_mut().filter(|part| part.kind == PartKind::Leaf);
+            let mut rows = store.scan("", None).into_iter();
+            for record in leaves.flat_map(|leaf| &mut leaf.records) {
+                *record = rows.next().expect("each key of a leaf is a row");
+            }
+            assert!(rows.next().is_none(), "a row is in no leaf");
+        }
+        parts
     }
 
     /// Does the background work that follows a write, and any sync.

@@ -1,7 +1,7 @@
 //! A playground, in which typed commands go to one or two real engines on simulated disks.
 //!
 //! ```text
-//!   line ──► command: parse ──► steps ──► engine: run ──► parts: read the keys ──► change: compare, describe
+//!   line ──► command: parse ──► steps ──► engine: run ──► read the keys ──► change: compare, describe
 //! ```
 //!
 //! The engines run alone, without the keys in which a replica keeps its position. Their sizes are
@@ -13,12 +13,11 @@
 mod change;
 mod command;
 mod engine;
-mod parts;
 #[cfg(test)]
 mod tests;
 
 use seedbed_storage::EngineKind;
-use seedbed_view::view::drawings::engine::EngineDrawing;
+use seedbed_view::view::keys::KeysView;
 
 use self::command::Request;
 pub use self::command::{Command, HELP};
@@ -41,7 +40,7 @@ pub struct Playground {
     stores: Vec<Store>,
     /// The number of steps after which `drawings` were made.
     shown: usize,
-    drawings: Vec<EngineDrawing>,
+    drawings: Vec<KeysView>,
 }
 
 impl Playground {
@@ -131,7 +130,7 @@ impl Playground {
     }
 
     /// Returns the picture of each engine.
-    pub fn drawings(&self) -> &[EngineDrawing] {
+    pub fn drawings(&self) -> &[KeysView] {
         &self.drawings
     }
 

@@ -1,6 +1,6 @@
 //! Tests of what a playground says. The lab tests that its pictures have the engine's keys.
 
-use seedbed_view::view::drawings::engine::PartKind;
+use seedbed_view::view::keys::PartKind;
 
 use super::*;
 

@@ -85,14 +85,6 @@ pub enum FactKind {
     Busy,
     /// The absence of background work.
     Idle,
-    /// The way in which the replica last started.
-    Recovery,
-    /// The lookups that filters have saved.
-    Filters,
-    /// The work that the engine does for its reads and writes.
-    Work,
-    /// The log that a restart replays.
-    RedoLog,
     /// Anything else.
     Other,
 }

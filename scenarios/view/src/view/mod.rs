@@ -10,7 +10,9 @@ mod comparison;
 mod diagram;
 pub(crate) mod distribution;
 pub mod drawings;
+pub mod engine_run;
 mod incidents;
+pub mod keys;
 mod leaders;
 mod lesson;
 pub mod marks;
@@ -52,7 +54,8 @@ pub use section::{MarkView, PlacesView, SectionView, Shown};
 pub use series::{FaultPeriod, Plot, Series, SeriesUnit, SeriesView};
 pub use settings::{SettingView, ValueView};
 pub use storage::{
-    EventView, InsideView, PageView, Ratio, ShapeView, StorageView, TreeLevelView, TreeView, bytes,
+    EventView, InsideView, LsmWork, PageView, Ratio, RestartView, ShapeView, StorageView,
+    TreeLevelView, TreeView, TreeWork, Work, bytes,
 };
 pub use sweep::{FailingSeedView, GuaranteeCountView, HistogramView, SweepView};
 pub use table::{ColumnStyle, TableCell, TableColumn, TableLines, TableRow, TableView, Tone};
@@ -69,9 +72,6 @@ pub struct Window {
     pub columns: u16,
     /// The maximum number of operations and log lines. The most recent are included.
     pub rows: u16,
-    /// The replicas whose storage to describe. Describing an engine's internals is slow, so all
-    /// other replicas are skipped.
-    pub storage: [Option<NodeId>; 2],
     /// Whether to include the sections, such as the replicated logs.
     pub logs: bool,
 }
@@ -85,7 +85,6 @@ impl Window {
             to,
             columns: 1,
             rows: 0,
-            storage: [None; 2],
             logs: false,
         }
     }
@@ -133,8 +132,6 @@ pub struct View {
     pub in_flight: Vec<MessageView>,
     /// Descriptions of the latest trace events, oldest first.
     pub log: Vec<LogLine>,
-    /// The storage of the replicas that the window requests, in the same order.
-    pub storage: Vec<StorageView>,
     /// The sections as charts, if the window requests them. See `Session::protocol_sections` for
     /// tables and graphs.
     pub sections: Vec<SectionView>,

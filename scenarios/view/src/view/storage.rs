@@ -5,7 +5,7 @@
 //!   engines whose files are written sequentially           [Bars]     B-trees                              [TreeView]
 //!
 //!   memtable  ██████▒▒▒▒▒▒   812 of 1024 bytes                        root    [▃]           1 page
-//!   level 0   ███14███  ██12█████   2 of 3 runs                       leaves  [▅][▇][▂]     3 pages, 58 % full
+//!   level 0   ███14███  ██12█████   2 runs, 2 KiB                     leaves  [▅][▇][▂]     3 pages, 58 % full
 //!   level 1   ██7██ ███9███ ██8██   3.8 of 4 KiB                      path    page 1 → page 4
 //! ```
 //!
@@ -13,9 +13,10 @@
 //! a renderer can scale them to the available width.
 
 use seedbed_ordered::SortSlice;
-use seedbed_sim::{Instant, NodeId};
+use seedbed_sim::{Instant, NodeId, Span};
 
 use super::boxes::{BarsView, FactView, PartKind, PartView, RowView};
+use super::keys::KeysView;
 use super::section::SectionView;
 
 /// The highest rank of a fact that an engine's chart includes.
@@ -90,6 +91,87 @@ pub struct InsideView {
     pub facts: Vec<FactView>,
     /// The engine's structure.
     pub shape: ShapeView,
+    /// The work that explains the amplification.
+    pub work: Work,
+    /// The replica's latest start, unless that was its first.
+    pub restart: Option<RestartView>,
+    /// The keys in each part of the structure, if the run has only a few.
+    pub keys: Option<KeysView>,
+}
+
+/// What an engine has done since it was opened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Work {
+    /// It has kept everything in memory.
+    Memory,
+    /// It has appended to a single log.
+    Log,
+    /// It has appended to segments.
+    Segments {
+        /// Whether one of the segments is the result of a merge.
+        has_merged: bool,
+    },
+    /// It has flushed and merged tables.
+    Lsm(LsmWork),
+    /// It has changed pages.
+    Tree(TreeWork),
+}
+
+/// The work of an LSM tree.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LsmWork {
+    /// Whether compaction merges tables into levels, instead of merging whole runs.
+    pub is_levelled: bool,
+    /// The number of sorted runs now.
+    pub runs: u64,
+    /// The number of flushes.
+    pub flushes: u64,
+    /// The bytes that flushes wrote.
+    pub flushed_bytes: u64,
+    /// The number of merges.
+    pub merges: u64,
+    /// The bytes that merges wrote.
+    pub merged_bytes: u64,
+    /// The number of writes that waited for compaction.
+    pub stalls: u64,
+    /// The number of runs at which writes wait.
+    pub runs_limit: u64,
+    /// The number of reads that the replica has answered.
+    pub reads: u64,
+    /// The blocks that were fetched from the disk.
+    pub block_reads: u64,
+    /// The tables that Bloom filters ruled out.
+    pub skipped_tables: u64,
+    /// Whether the tables have Bloom filters.
+    pub has_filters: bool,
+    /// The number of tables on the marked read path that a Bloom filter rules out.
+    pub skipped_on_path: u64,
+}
+
+/// The work of a B-tree.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TreeWork {
+    /// The size of a page.
+    pub page_bytes: u64,
+    /// The average size of a row.
+    pub row_bytes: u64,
+    /// The share of the pages in use that keys and values take, in thousandths.
+    pub fill_per_mille: u64,
+    /// The bytes written to the redo log, or `None` for a tree that copies on write.
+    pub logged_bytes: Option<u64>,
+    /// Whether the redo log has images of whole pages.
+    pub has_images: bool,
+}
+
+/// The recovery of a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RestartView {
+    /// The time until the replica could serve requests.
+    pub took: Span,
+    /// The bytes that the engine read.
+    pub read_bytes: u64,
+    /// The number of entries of the replicated log that the engine lacked.
+    pub replayed: u64,
 }
 
 /// An amplification factor: the ratio of disk bytes to user bytes since the engine was opened.
@@ -128,8 +210,6 @@ pub enum ShapeView {
 pub struct TreeView {
     /// The levels of the tree, starting at the root.
     pub levels: Vec<TreeLevelView>,
-    /// The pages that the last operation visited, with one list for each descent from the root.
-    pub paths: Vec<Vec<PageView>>,
     /// A breakdown of the file's pages into those in the tree, those retained for snapshots, and
     /// those that are free.
     pub use_of_file: RowView,
@@ -164,8 +244,6 @@ pub struct TreeLevelView {
     pub before: u64,
     /// The number of pages omitted after `pages`.
     pub after: u64,
-    /// A histogram of the pages by fill factor, in steps of one tenth.
-    pub fills: [u64; 10],
 }
 
 impl TreeLevelView {

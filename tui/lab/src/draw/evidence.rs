@@ -43,11 +43,10 @@ pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
     if let Some(script) = lab.script().filter(|_| lab.is_at_answer()) {
         lines.extend(harm(lab).map(|harm| vec![(harm, Tint::Bad)]));
         // A lone figure has nothing to be compared with, and the answer already states it.
-        for group in script
-            .figures
-            .iter()
-            .filter(|group| group.figures.len() > 1)
-        {
+        // A picture of engines compares them itself.
+        let has_bars =
+            |group: &&FigureGroup| group.figures.len() > 1 && lab.picture() != MainPicture::Storage;
+        for group in script.figures.iter().filter(has_bars) {
             lines.extend(group_lines(group, body.width.into()));
         }
         for (mark, words, tint) in other_seed(lab).into_iter().chain(chosen(lab)) {

@@ -5,13 +5,16 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use seedbed_explain::experiment::Variant;
-use seedbed_explain::lesson::{Figures, People, Script, Story, Topic, chronicle, show_setting};
+use seedbed_explain::lesson::{
+    EngineSide, Figures, People, Script, Story, Topic, chronicle, engine_sides, show_setting,
+};
 use seedbed_model::catalog;
 use seedbed_model::file::Presentation;
 use seedbed_ordered::SortedMap;
 use seedbed_session::{Keep, Session};
-use seedbed_sim::{EventId, Instant};
+use seedbed_sim::{EventId, Instant, NodeId, Seed};
 use seedbed_view::view::chronicle::Chronicle;
+use seedbed_view::view::engine_run::Aspect;
 use seedbed_view::view::values::ValuesView;
 use seedbed_view::view::{
     IncidentKind, IncidentView, MainPicture, ProtocolSection, SectionKind, StopView,
@@ -27,9 +30,6 @@ use crate::update::show_stop;
 const TRIED_EVENTS_MAX: u64 = 500_000;
 /// The number of steps after which a rerun is abandoned.
 const RERUN_STEPS_MAX: u64 = 4_000_000;
-
-/// The sections that show an engine's keys.
-const ENGINE_SECTIONS: [&str; 3] = ["Hash index", "LSM tree", "B-tree"];
 
 /// The height below which a section counts as small.
 const SMALL_LINES: usize = 12;
@@ -50,6 +50,7 @@ pub(super) struct Findings {
     setting: Option<String>,
     has_keys: bool,
     has_sections: bool,
+    engines: Vec<EngineSide>,
 }
 
 impl Findings {
@@ -74,10 +75,18 @@ impl Findings {
         });
         let mut sections = finished.protocol_sections(None);
         let picture_lines = picture_lines(&sections, about.picture);
-        let has_keys = sections
-            .first()
-            .is_some_and(|first| ENGINE_SECTIONS.contains(&&*first.title));
         let has_sections = !sections.is_empty();
+        let inside = finished
+            .storage_view(NodeId(0), None)
+            .and_then(|store| store.inside);
+        let has_keys = inside.is_some_and(|inside| inside.keys.is_some());
+        let beside = about
+            .lesson
+            .as_ref()
+            .and_then(|lesson| lesson.beside.as_deref());
+        let engines = about.aspect.map_or(Ok(Vec::new()), |aspect| {
+            engine_sides(&about.current, finished, Seed(about.seed), aspect, beside)
+        });
         sections.retain(|it| {
             matches!(
                 it.kind,
@@ -90,6 +99,7 @@ impl Findings {
             None => Err("the scenario was changed".to_owned()),
         };
         let script = setting.clone().transpose().and(script);
+        let script = engines.clone().and(script);
         let (original, current) = (about.original.scenario(), about.current.scenario());
         let figures = Figures::with_subject(finished, &about.subject, original, current);
         // A result that the lesson wants is no harm, even if it breaks a guarantee.
@@ -135,6 +145,7 @@ impl Findings {
             has_keys,
             has_sections,
             stops: named(story.stops),
+            engines: engines.unwrap_or_default(),
         }
     }
 
@@ -145,6 +156,7 @@ impl Findings {
         lab.lesson.values = self.values.map(Arc::new);
         (lab.lesson.setting, lab.lesson.harmed) = (self.setting, self.harmed);
         (lab.lesson.has_keys, lab.lesson.has_sections) = (self.has_keys, self.has_sections);
+        lab.lesson.engines = self.engines.into();
         lab.choose_stops();
         lab.lesson.beats = self.beats.into();
         // The layout stays as it is in other branches, unless they need more room.
@@ -187,18 +199,25 @@ pub(super) struct About {
     /// The written lesson, which is only about the original scenario.
     lesson: Option<Presentation>,
     subject: Vec<String>,
+    /// What the picture of the engines compares, or `None` if the lesson has no such picture.
+    aspect: Option<Aspect>,
+    seed: u64,
 }
 
 impl About {
     pub(super) fn of(lab: &Lab) -> Self {
         let topic = &lab.lesson.topic;
-        let mut pictures = topic.lesson.moments.iter().map(|moment| moment.shows);
+        let moments = &topic.lesson.moments;
+        let shows = |picture| moments.iter().any(|moment| moment.shows == Some(picture));
+        let has_engines = topic.picture == MainPicture::Storage || shows(MainPicture::Storage);
         Self {
             is_unwritten: topic.lesson.moments.is_empty() && topic.lesson.shows.is_none(),
-            has_values: pictures.any(|picture| picture == Some(MainPicture::Values)),
+            has_values: shows(MainPicture::Values),
             setting: topic.lesson.setting.clone(),
             subject: topic.lesson.subject.clone(),
             keys: topic.lesson.keys.clone(),
+            aspect: has_engines.then_some(topic.aspect),
+            seed: lab.view.seed,
             original: lab.branches.all[0].variant.clone(),
             current: lab.branches.current().variant.clone(),
             picture: lab.lesson.topic.picture,

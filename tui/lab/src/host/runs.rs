@@ -7,7 +7,7 @@ use seedbed_course::Simulation;
 use seedbed_explain::experiment::{self, Change, Variant};
 use seedbed_explain::lesson::People;
 use seedbed_session::{Keep, Session};
-use seedbed_sim::{EventId, Instant, Seed, Span};
+use seedbed_sim::{EventId, Instant, NodeId, Seed, Span};
 use seedbed_view::view::{IncidentView, View, Window};
 
 use super::lesson::{About, Findings};
@@ -272,17 +272,14 @@ pub(super) fn answer(session: &Session, query: &Query) -> Reply {
         session.operation_view(index)
     });
     let selected = selected_key(session, &query.operations);
-    let mut view = session.view(query.window);
-    if let Some(key) = &selected {
-        let nodes = view.storage.iter().map(|it| it.node);
-        view.storage = nodes
-            .filter_map(|it| session.storage_view(it, key))
-            .collect();
-    }
+    let view = session.view(query.window);
+    let store = |node: &NodeId| session.storage_view(*node, selected.as_deref());
+    let stores = query.stores.iter().filter_map(store).collect();
     let latest = || session.operation_view(session.operation_count().checked_sub(1)?);
     let key = selected.or_else(|| Some(latest()?.key));
     let snapshot = Snapshot {
         digest: session.digest(),
+        stores,
         diagram: query
             .diagram
             .as_ref()

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use seedbed_explain::experiment::Change;
-use seedbed_explain::lesson::{Effects, Figures, Scene, Script, Topic};
+use seedbed_explain::lesson::{Effects, EngineSide, Figures, Scene, Script, Topic};
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{EventId, Instant};
 use seedbed_store::playground::Playground;
@@ -50,6 +50,8 @@ pub(crate) struct Lesson {
     pub(crate) last_sections: Vec<ProtocolSection>,
     /// Whether the run shows the keys inside an engine, with which a learner can experiment.
     pub(crate) has_keys: bool,
+    /// The facts about engines that take a whole run, once the outcome is known.
+    pub(crate) engines: Arc<[EngineSide]>,
     /// The run's script so far, on an engine of its own, if that is the lesson's picture.
     pub(crate) playground: Option<Playground>,
     pub(crate) prompt: Option<Prompt>,
@@ -347,7 +349,7 @@ impl Lab {
             MainPicture::Messages | MainPicture::Values => PanelId::Diagram,
             MainPicture::Cluster => PanelId::Cluster,
             MainPicture::Lag if self.has_followers() => PanelId::Lag,
-            MainPicture::Storage => PanelId::Storage,
+            MainPicture::Storage | MainPicture::Playground => PanelId::Storage,
             _ => PanelId::Sections,
         }
     }

@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
+use seedbed_sim::NodeId;
 use seedbed_view::view::{
     AnomalyView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView, ProtocolSection,
-    Window,
+    StorageView, Window,
 };
 
 use super::{Lab, Model};
@@ -17,6 +18,8 @@ use crate::panels::{self, PanelId};
 pub struct Query {
     /// The window for the main view.
     pub window: Window,
+    /// The replicas whose storage engines are shown.
+    pub stores: Vec<NodeId>,
     /// The query for the space-time diagram.
     pub diagram: Option<DiagramQuery>,
     /// Whether the cluster is shown.
@@ -64,6 +67,8 @@ pub struct Snapshot {
     pub cluster: ClusterView,
     /// The protocol's sections.
     pub sections: Vec<ProtocolSection>,
+    /// The storage engines.
+    pub stores: Vec<StorageView>,
     /// The key of the selected operation or, if none is selected, of the latest operation.
     pub key: Option<String>,
     /// The value that each replica stores for `key`.
@@ -94,10 +99,10 @@ impl Query {
             window: Window {
                 columns: inside(PanelId::Lag)
                     .map_or(1, |area| area.width.saturating_sub(GUTTER).max(1)),
-                storage: inside(PanelId::Storage)
-                    .map_or([None; 2], |area| panels::stores(lab, area.width)),
                 ..Window::plain(from, to)
             },
+            stores: inside(PanelId::Storage)
+                .map_or(Vec::new(), |area| panels::stores(lab, area.width)),
             diagram: diagram_area.map(|area| DiagramQuery {
                 span: lab.diagram_span,
                 filter: match scene.or(approached) {

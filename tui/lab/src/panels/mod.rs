@@ -32,8 +32,8 @@ use ratatui::layout::Rect;
 
 use crate::actions::{Action, PanelAction};
 use crate::canvas::Canvas;
+use crate::figures::Detail;
 use crate::figures::section::Figure;
-use crate::figures::{Detail, engine};
 use crate::layout;
 use crate::model::{Lab, Model};
 use crate::text::{self, Pattern};
@@ -130,15 +130,8 @@ pub(crate) fn line_count(model: &Model, lab: &Lab, inside: Rect) -> usize {
 
 /// Draws a panel with its frame.
 pub fn draw(id: PanelId, model: &Model, lab: &Lab, frame: Rect, canvas: &mut Canvas<'_>) {
-    if let Some(playground) = lab.shown_playground() {
-        let cursor = lab.prompt().and_then(|prompt| prompt.cursor.as_deref());
-        return engine::draw(
-            canvas.theme,
-            playground.drawings(),
-            cursor,
-            frame,
-            canvas.buffer,
-        );
+    if lab.shown_playground().is_some() || id == PanelId::Storage && lab.lesson.is_shown {
+        return storage::draw(lab, frame, canvas);
     }
     // A lesson's figure has its own heading, except for the partitions.
     match lesson_figure(id, lab) {

@@ -4,6 +4,7 @@
 mod branches;
 mod cures;
 mod driven;
+mod engines;
 mod evidence;
 mod incident;
 mod leaders;

@@ -188,6 +188,6 @@ fn the_next_lesson_does_not_discard_a_learners_own_change() {
 #[test]
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn a_chart_names_the_disk_or_the_compaction_behind_its_answer() {
-    answer("storage/torn-page-without-images", LARGE).shows("tears pages");
-    answer("storage/compaction-in-one-go", LARGE).shows("its longest compaction, for 24.5 ms");
+    answer("storage/torn-page-without-images", LARGE).shows("torn: part old and part new");
+    answer("storage/compaction-in-one-go", LARGE).shows("blocks requests for up to 24.5 ms");
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_sim::{Seed, Stream};
 use seedbed_test_size::size;
-use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind};
+use seedbed_view::view::keys::{KeysView, Part, PartKind};
 
 use super::lesson_steps::{answer, lesson, picture};
 use super::{LARGE, SMALL, TestDriver};
@@ -24,12 +24,12 @@ const VAST: Size = Size {
     height: 70,
 };
 
-fn drawing(driver: &TestDriver) -> &EngineDrawing {
+fn drawing(driver: &TestDriver) -> &KeysView {
     &driver.lab().shown_playground().unwrap().drawings()[0]
 }
 
 /// Returns the rows that a reader would find in a drawing, in which the newest record of a key counts.
-fn rows_of(drawing: &EngineDrawing) -> BTreeMap<String, String> {
+fn rows_of(drawing: &KeysView) -> BTreeMap<String, String> {
     let mut rows = BTreeMap::new();
     for part in drawing.after.iter().rev() {
         if !matches!(part.kind, PartKind::Inner | PartKind::Index) {

@@ -70,7 +70,7 @@ fn lsm() -> ShapeView {
             ),
             row(
                 "level 0",
-                "3 of 3 runs, 2.9 KiB",
+                "3 runs, merged at 3, 2.9 KiB",
                 &[part(Busy, 20, 990, "31")],
             ),
             row("  run 2", "", &[part(Busy, 0, 880, "30")]),
@@ -156,7 +156,6 @@ fn tree() -> ShapeView {
                 pages: vec![page(4, Some(71), true, true)],
                 before: 0,
                 after: 0,
-                fills: [1, 0, 0, 0, 0, 0, 0, 0, 0, 0],
             },
             TreeLevelView {
                 name: "leaves".to_owned(),
@@ -164,13 +163,8 @@ fn tree() -> ShapeView {
                 pages: leaves.collect(),
                 before: 0,
                 after: 0,
-                fills: [0, 0, 0, 0, 5, 4, 4, 3, 4, 3],
             },
         ],
-        paths: vec![vec![
-            page(4, Some(71), true, true),
-            page(17, Some(690), false, true),
-        ]],
         use_of_file: row("engine.btree", "26 pages, 1 free", &[]),
     })
 }
@@ -263,6 +257,9 @@ fn inside(shape: ShapeView) -> InsideView {
         space: ratio(1_450, Some(1_000), true),
         facts,
         shape,
+        work: Work::Log,
+        restart: None,
+        keys: None,
     }
 }
 
@@ -306,7 +303,7 @@ fn lsm_store() -> StorageView {
 fn showing(size: Size, stores: &[StorageView]) -> TestDriver {
     let mut driven = TestDriver::at("ddia/5-3", 100, size);
     driven.type_keys("8");
-    let storage = &mut driven.lab_mut().view.storage;
+    let storage = &mut driven.lab_mut().snapshot.stores;
     *storage = stores.iter().take(storage.len()).cloned().collect();
     driven
 }
@@ -401,15 +398,8 @@ fn what_matters_most_stays_where_there_is_little_room() {
 }
 
 fn asked(driven: &TestDriver) -> Vec<u32> {
-    driven
-        .lab()
-        .view
-        .window
-        .storage
-        .iter()
-        .flatten()
-        .map(|id| id.0)
-        .collect()
+    let stores = driven.lab().snapshot.stores.iter();
+    stores.map(|store| store.node.0).collect()
 }
 
 #[test]

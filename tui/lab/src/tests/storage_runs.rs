@@ -113,7 +113,12 @@ fn a_crash_empties_the_panel_and_a_restart_fills_it_again() {
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn an_lsm_tree_shows_the_path_of_the_latest_or_the_selected_read() {
     let paths = |driver: &TestDriver| {
-        let engines = driver.lab().view.storage.iter().flat_map(|it| &it.inside);
+        let engines = driver
+            .lab()
+            .snapshot
+            .stores
+            .iter()
+            .flat_map(|it| &it.inside);
         Vec::from_iter(engines.map(|it| it.facts[0].text.clone()))
     };
     let mut driver = TestDriver::at("storage/missing-keys", 1_510, LARGE);

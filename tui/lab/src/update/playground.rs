@@ -1,6 +1,6 @@
 //! Handles the prompt of a lesson's playground.
 
-use seedbed_view::view::drawings::engine::PartKind;
+use seedbed_view::view::keys::PartKind;
 
 use super::{NOTHING, Reaction, lab};
 use crate::actions::Action;

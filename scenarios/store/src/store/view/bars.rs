@@ -185,7 +185,8 @@ fn level_rows(
     let held: u64 = level.runs.iter().flatten().map(|it| it.bytes).sum();
     let note = match level.limit {
         Some(LevelLimit::Runs(most)) => {
-            format!("{} of {most} runs, {}", level.runs.len(), bytes(held))
+            let runs = count(level.runs.len() as u64, "run");
+            format!("{runs}, merged at {most}, {}", bytes(held))
         }
         Some(LevelLimit::Bytes(most)) => format!(
             "{} of {}, {} %",
@@ -193,24 +194,32 @@ fn level_rows(
             bytes(most),
             held.saturating_mul(100) / most.max(1)
         ),
-        None => format!("{}, {}", count(level.runs.len() as u64, "run"), bytes(held)),
+        None => String::new(),
     };
+    // Without limits, levels only order the runs, which are numbered instead.
+    let newer = shape
+        .levels
+        .iter()
+        .filter(|other| other.level < level.level);
+    let newer_runs: usize = newer.map(|other| other.runs.len()).sum();
     let row = |(index, run): (usize, &Vec<LsmTable>)| RowView {
-        name: match (index, level.runs.len()) {
+        name: match (index, level.limit) {
+            (_, None) => format!("run {}", newer_runs + index + 1),
             (0, _) => format!("level {}", level.level),
-            (index, _) => format!("  run {}", index + 1),
+            _ => format!("  run {}", index + 1),
         },
-        note: match index {
-            0 => note.clone(),
+        note: match (index, level.limit) {
+            (_, None) => bytes(run.iter().map(|table| table.bytes).sum()),
+            (0, _) => note.clone(),
             _ => String::new(),
         },
         parts: run
             .iter()
             .map(|it| table_part(shape, it, axis, key_words))
             .collect(),
-        may_go: index > 0,
+        may_go: index > 0 || level.limit.is_none(),
     };
-    if level.runs.is_empty() {
+    if level.runs.is_empty() && level.limit.is_some() {
         vec![RowView {
             name: format!("level {}", level.level),
             note,

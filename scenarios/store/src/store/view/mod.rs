@@ -2,6 +2,7 @@
 //! store.
 
 mod bars;
+pub mod keys;
 mod tree;
 
 #[cfg(test)]
@@ -16,7 +17,9 @@ use seedbed_text::words::counted;
 
 pub(super) use bars::segment_role;
 
-use seedbed_view::view::{FactKind, FactView, InsideView, Ratio, ShapeView, bytes};
+use seedbed_view::view::{
+    FactKind, FactView, InsideView, LsmWork, Ratio, ShapeView, TreeWork, Work, bytes,
+};
 
 /// A function that formats an engine's key for display. The user's key may be only a part of the
 /// engine's key. Returns `None` for keys that did not come from a user.
@@ -62,7 +65,7 @@ pub fn inside(inspection: &Inspection, key_words: KeyWords) -> InsideView {
             ShapeView::Bars(bars::of_lsm(shape, key_words))
         }
         Structure::Tree(shape) => {
-            tree_facts(&mut facts, stats, shape);
+            tree_facts(&mut facts, shape);
             ShapeView::Tree(tree::of(shape))
         }
     };
@@ -84,6 +87,44 @@ pub fn inside(inspection: &Inspection, key_words: KeyWords) -> InsideView {
         space: space(inspection),
         facts: facts.0,
         shape,
+        work: work(inspection),
+        restart: None,
+        keys: None,
+    }
+}
+
+/// Returns the work that the engine has counted. A replica adds what only it knows.
+fn work(inspection: &Inspection) -> Work {
+    let stats = &inspection.stats;
+    match &inspection.structure {
+        Structure::Map => Work::Memory,
+        Structure::Log(_) => Work::Log,
+        Structure::Segments { segments, .. } => Work::Segments {
+            has_merged: segments.iter().any(|segment| segment.is_merged),
+        },
+        Structure::Lsm(shape) => {
+            let runs = || shape.levels.iter().flat_map(|level| &level.runs);
+            Work::Lsm(LsmWork {
+                is_levelled: shape.levels.iter().any(|level| level.limit.is_some()),
+                runs: runs().count() as u64,
+                flushes: shape.flushes,
+                flushed_bytes: shape.flushed_bytes,
+                merges: shape.merges,
+                merged_bytes: shape.merged_bytes,
+                stalls: shape.stalls,
+                block_reads: shape.block_reads,
+                skipped_tables: shape.filter_denied,
+                has_filters: runs().flatten().any(|table| table.filter_bytes > 0),
+                ..LsmWork::default()
+            })
+        }
+        Structure::Tree(shape) => Work::Tree(TreeWork {
+            page_bytes: PAGE_BYTES as u64,
+            row_bytes: stats.live_bytes.unwrap_or(0) / stats.keys.unwrap_or(0).max(1),
+            fill_per_mille: shape.fill_per_mille,
+            logged_bytes: shape.log.map(|log| log.written_bytes),
+            has_images: shape.log.is_some_and(|log| log.full_page_images),
+        }),
     }
 }
 
@@ -235,7 +276,7 @@ fn lsm_facts(facts: &mut Facts, shape: &LsmShape) {
         ));
     }
     facts.tell_work(&work);
-    facts.tell_of(FactKind::Work, "done", 2, lsm_done(shape));
+    facts.tell("done", 2, lsm_done(shape));
     if let Some(hits) = share(shape.cache_hits, shape.cache_hits + shape.block_reads) {
         facts.tell(
             "cache",
@@ -255,9 +296,9 @@ fn lsm_facts(facts: &mut Facts, shape: &LsmShape) {
         let denied = shape.filter_denied;
         let asked = shape.filter_asked;
         let text = format!("Bloom filters avoided {denied} of {asked} table lookups{misled}");
-        facts.tell_of(FactKind::Filters, "filters", 3, text);
+        facts.tell("filters", 3, text);
     }
-    facts.tell_of(FactKind::Work, "policy", 4, policy(shape));
+    facts.tell("policy", 4, policy(shape).to_owned());
 }
 
 fn lsm_done(shape: &LsmShape) -> String {
@@ -285,19 +326,15 @@ fn lsm_done(shape: &LsmShape) -> String {
     }
 }
 
-fn policy(shape: &LsmShape) -> String {
+fn policy(shape: &LsmShape) -> &'static str {
     match shape.policy {
-        "levelled" => {
-            "levelled compaction: a level over its limit is merged into the next".to_owned()
-        }
-        "size-tiered" => {
-            "size-tiered compaction: runs of similar size are merged into one".to_owned()
-        }
-        _ => "no compaction: every flush adds a run that reads must check".to_owned(),
+        "levelled" => "levelled compaction: a level over its limit is merged into the next",
+        "size-tiered" => "size-tiered compaction: runs of similar size are merged into one",
+        _ => "no compaction: every flush adds a run that reads must check",
     }
 }
 
-fn tree_facts(facts: &mut Facts, stats: &EngineStats, shape: &TreeShape) {
+fn tree_facts(facts: &mut Facts, shape: &TreeShape) {
     let log = shape.log.as_ref();
     let checkpoint = log
         .and_then(|log| log.checkpoint_pages_left)
@@ -305,19 +342,9 @@ fn tree_facts(facts: &mut Facts, stats: &EngineStats, shape: &TreeShape) {
     if log.is_some() {
         facts.tell_work(checkpoint.as_slice());
     }
-    if let Some(row) =
-        (stats.live_bytes.zip(stats.keys)).and_then(|(all, keys)| all.checked_div(keys))
-    {
-        let (row, page) = (bytes(row), bytes(PAGE_BYTES as u64));
-        facts.tell_of(
-            FactKind::Work,
-            "writes",
-            6,
-            format!("a change to a row of {row} rewrites its page of {page}"),
-        );
+    if let Some(path) = tree::path(shape) {
+        facts.tell("last path", 2, path);
     }
-    let splits = "a full leaf splits in half, but stays full if the new key is the highest";
-    facts.tell_of(FactKind::Work, "splits", 6, splits.to_owned());
     let pool = &shape.pool;
     let found = share(pool.hits, pool.hits + pool.misses)
         .map_or(String::new(), |hits| format!("; hit in {hits} lookups"));
@@ -335,8 +362,7 @@ fn tree_facts(facts: &mut Facts, stats: &EngineStats, shape: &TreeShape) {
         } else {
             "no full-page images: a torn page can't be repaired"
         };
-        facts.tell_of(
-            FactKind::RedoLog,
+        facts.tell(
             "redo log",
             3,
             format!(

@@ -112,8 +112,6 @@ fn told(inside: &InsideView) -> String {
         ShapeView::Tree(tree) => {
             let levels = tree.levels.iter();
             lines.extend(levels.map(|level| format!("{} ({})", level.name, level.note)));
-            let pages = tree.paths.iter().flatten();
-            lines.extend(pages.map(|page| format!("page {}: {}", page.page, page.words)));
             lines.push(tell_row(&tree.use_of_file));
         }
     }
@@ -254,20 +252,20 @@ fn a_tree_shows_all_its_pages_by_level_and_the_way_to_the_last_key() {
         let tree = kept.tree();
         assert_eq!(tree.levels[0].pages.len(), 1);
         for level in &tree.levels {
-            let known = level.pages.iter().filter(|it| it.fill_per_mille.is_some());
-            assert_eq!(level.fills.iter().sum::<u64>(), known.count() as u64);
             assert!(level.pages.iter().any(|it| it.is_on_path), "{level:?}");
         }
         let leaves = tree.levels.last().unwrap();
         assert!(leaves.pages.len() > 4, "{leaves:?}");
         kept.engine.get(&mut kept.disk, b"k123", None).unwrap();
-        let paths = kept.tree().paths;
-        let [path] = &paths[..] else {
-            panic!("one key, one path: {paths:?}");
-        };
-        assert_eq!(path.len(), tree.levels.len(), "{path:?}");
-        assert_eq!(path[0].page, tree.levels[0].pages[0].page);
+        let levels = kept.tree().levels;
+        let pages = levels.iter().flat_map(|level| &level.pages);
+        let path = Vec::from_iter(pages.filter(|page| page.is_on_path));
+        assert_eq!(path.len(), levels.len(), "{path:?}");
         assert!(path.last().unwrap().words.starts_with("leaf"));
+        let numbers = Vec::from_iter(path.iter().map(|page| page.page.to_string()));
+        let told = format!("page {}", numbers.join(" → "));
+        let facts = kept.inside().facts;
+        assert!(facts.iter().any(|fact| *fact.text == told), "{facts:?}");
     }
 }
 

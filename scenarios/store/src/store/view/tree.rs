@@ -14,7 +14,6 @@ const PAGES_MAX: usize = 256;
 pub(super) fn of(shape: &TreeShape) -> TreeView {
     TreeView {
         levels: levels(shape),
-        paths: paths(shape),
         use_of_file: use_of_file(shape),
     }
 }
@@ -45,11 +44,8 @@ fn level_view(
     in_memory: &BTreeMap<u32, &PageShape>,
 ) -> TreeLevelView {
     let is_on_path = |number: u32| shape.path.iter().any(|page| page.page == number);
-    let mut fills = [0; 10];
     let (mut used, mut room, mut known) = (0, 0, 0);
     for page in numbers.iter().filter_map(|number| in_memory.get(number)) {
-        let fill = fill_per_mille(page);
-        fills[(fill.saturating_sub(1) / 100).min(9) as usize] += 1;
         used += page.used_bytes;
         room += page.capacity_bytes;
         known += 1;
@@ -91,12 +87,7 @@ fn level_view(
             .collect(),
         before: before as u64,
         after: (numbers.len() - before - shown.len()) as u64,
-        fills,
     }
-}
-
-fn fill_per_mille(page: &PageShape) -> u64 {
-    page.used_bytes * 1000 / page.capacity_bytes.max(1)
 }
 
 fn page_view(page: &PageShape, is_on_path: bool) -> PageView {
@@ -108,7 +99,7 @@ fn page_view(page: &PageShape, is_on_path: bool) -> PageView {
     };
     PageView {
         page: page.page,
-        fill_per_mille: Some(fill_per_mille(page)),
+        fill_per_mille: Some(page.used_bytes * 1000 / page.capacity_bytes.max(1)),
         is_dirty: page.is_dirty,
         is_on_path,
         words: format!(
@@ -120,19 +111,20 @@ fn page_view(page: &PageShape, is_on_path: bool) -> PageView {
     }
 }
 
-/// Returns the pages that the last operation visited, split into paths from the root. A batch
-/// starts again at the root for each of its keys.
-fn paths(shape: &TreeShape) -> Vec<Vec<PageView>> {
-    let mut paths: Vec<Vec<PageView>> = Vec::new();
-    for page in &shape.path {
-        if page.page == shape.root || paths.is_empty() {
-            paths.push(Vec::new());
-        }
-        if let Some(path) = paths.last_mut() {
-            path.push(page_view(page, true));
-        }
+/// Lists the pages that the last operation visited. A batch starts again at the root for each of
+/// its keys.
+pub(super) fn path(shape: &TreeShape) -> Option<String> {
+    let (first, rest) = shape.path.split_first()?;
+    let mut words = format!("page {}", first.page);
+    for page in rest {
+        let link = if page.page == shape.root {
+            ", then"
+        } else {
+            " →"
+        };
+        words += &format!("{link} {}", page.page);
     }
-    paths
+    Some(words)
 }
 
 fn use_of_file(shape: &TreeShape) -> RowView {

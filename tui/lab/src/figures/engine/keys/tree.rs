@@ -4,10 +4,10 @@
 use std::ops::Range;
 
 use seedbed_text::words::counted;
-use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
+use seedbed_view::view::keys::{KeysView, Part, PartKind, Record};
 
 use super::rows::{draw_part, part_height};
-use super::{Focus, cell_text, rule, window};
+use super::{Focus, rule, window};
 use crate::figures::canvas::{Canvas, Point, point, width};
 use crate::theme::{Ink, Tint};
 
@@ -31,6 +31,8 @@ struct Style {
     inner_lines: i32,
     leaf_lines: i32,
     detail: Detail,
+    /// Whether each page has its own remark, because they differ.
+    has_remarks: bool,
 }
 
 /// How much is drawn above the leaves, from the widest to the narrowest.
@@ -89,7 +91,7 @@ impl<'a> Node<'a> {
 /// Draws the trees and the log within `lines`. Returns the first line that it left free, and the legend.
 pub(super) fn draw(
     canvas: &mut Canvas<'_>,
-    drawing: &EngineDrawing,
+    drawing: &KeysView,
     focus: Focus<'_>,
     lines: Range<i32>,
 ) -> (i32, String) {
@@ -146,6 +148,12 @@ fn draw_tree(
         label += &format!(", of which the lowest {levels} are shown");
     }
     rule(canvas, lines.start, "├", &label);
+    let is_common = pages.len() > 1 && pages.iter().all(|page| page.remark == pages[0].remark);
+    let common = pages[0].remark.as_ref().filter(|_| is_common);
+    if let Some(remark) = common {
+        let mark = remark.sign.mark(format!("all pages {} ", remark.words));
+        canvas.mark(point(width(&label) + 4, lines.start), &mark);
+    }
 
     let inner_lines = if room >= 3 * (levels - 1) + 3 { 2 } else { 1 };
     let above = (levels - 1) * (inner_lines + 1);
@@ -153,6 +161,7 @@ fn draw_tree(
         inner_lines,
         leaf_lines: (room - above).min(LEAF_LINES_MAX),
         detail: Detail::Changes,
+        has_remarks: common.is_none(),
     };
     let columns = canvas.width - LEFT;
     let is_narrow = |tile: Tile<'_>| tile.extent().len() as i32 <= columns;
@@ -210,7 +219,7 @@ fn tile<'a>(node: &Node<'a>, open: &Range<usize>, style: Style) -> Tile<'a> {
     } else {
         style.inner_lines
     };
-    let mut lines = page_lines(node.page, height as usize);
+    let mut lines = page_lines(node.page, height as usize, style);
     if style.detail == Detail::Names && !children.is_empty() {
         lines
             .iter_mut()
@@ -220,12 +229,21 @@ fn tile<'a>(node: &Node<'a>, open: &Range<usize>, style: Style) -> Tile<'a> {
 }
 
 /// Spreads a page's name and keys over exactly `height` lines.
-fn page_lines(page: &Part, height: usize) -> Vec<Vec<(String, Option<&Record>)>> {
-    let mut name = page
-        .name
-        .replace("page ", if height > 1 { "page " } else { "p" });
+fn page_lines(page: &Part, height: usize, style: Style) -> Vec<Vec<(String, Option<&Record>)>> {
+    let is_cramped =
+        height == 1 && (page.kind == PartKind::Leaf || style.detail != Detail::Changes);
+    let mut name = if is_cramped {
+        format!("p{}", page.number)
+    } else {
+        page.name.clone()
+    };
     name += if page.is_dirty { "*" } else { "" };
-    name.extend(page.remark.iter().map(|remark| format!(" {remark}")));
+    name.extend(
+        page.remark
+            .iter()
+            .filter(|_| style.has_remarks)
+            .map(|remark| format!(" {remark}")),
+    );
     let mut lines = vec![Vec::new(); height];
     lines[0].push((name, None));
     let first = usize::from(height > 1);
@@ -234,7 +252,7 @@ fn page_lines(page: &Part, height: usize) -> Vec<Vec<(String, Option<&Record>)>>
         // Values are shown only if each key has a line of its own.
         let has_value = height == LEAF_LINES_MAX as usize || record.is_used;
         let words = if has_value {
-            cell_text(page, record)
+            page.spell(record)
         } else {
             record.key.clone()
         };

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use seedbed_text::words::counted;
-use seedbed_view::view::drawings::engine::{EngineDrawing, Part, PartKind, Record};
-use seedbed_view::view::marks::Sign;
+use seedbed_view::view::keys::{KeysView, Part, PartKind, Record};
+use seedbed_view::view::marks::{Mark, Sign};
 
-use super::{Focus, cell_text, rule, window};
+use super::{Focus, rule, window};
 use crate::figures::canvas::{Canvas, point, width};
 use crate::text;
 use crate::theme::{Ink, Tint};
@@ -54,7 +54,7 @@ pub(super) fn part_height(part: &Part) -> i32 {
 /// Draws the parts within `lines`. Returns the first line that it left free, and the legend.
 pub(super) fn draw(
     canvas: &mut Canvas<'_>,
-    drawing: &EngineDrawing,
+    drawing: &KeysView,
     focus: Focus<'_>,
     lines: Range<i32>,
 ) -> (i32, String) {
@@ -115,7 +115,7 @@ pub(super) fn draw(
 }
 
 /// Lists the parts from the newest, with the replaced ones before those that replace them.
-fn rows<'a>(drawing: &'a EngineDrawing, before: &'a str) -> Vec<Row<'a>> {
+fn rows<'a>(drawing: &'a KeysView, before: &'a str) -> Vec<Row<'a>> {
     let mut replaced = Vec::from_iter(
         drawing
             .before
@@ -181,7 +181,7 @@ fn fold(rows: &mut Vec<Row<'_>>, focus: Focus<'_>, room: i32) -> usize {
     is_folded.len() - rows.len()
 }
 
-fn legend(drawing: &EngineDrawing, folded: usize) -> String {
+fn legend(drawing: &KeysView, folded: usize) -> String {
     let files = || drawing.before.iter().chain(&drawing.after);
     let has_tombstone = files()
         .flat_map(|part| &part.records)
@@ -195,12 +195,23 @@ fn legend(drawing: &EngineDrawing, folded: usize) -> String {
     parts.join(" · ")
 }
 
+/// Returns the note that all of a long log's records have, which is written only once.
+fn common_note(part: &Part) -> Option<&Mark> {
+    let is_long_log = part.kind == PartKind::Log && part.records.len() > 2;
+    let first = part.records.first().filter(|_| is_long_log)?.note.as_ref();
+    first.filter(|_| {
+        part.records
+            .iter()
+            .all(|record| record.note.as_ref() == first)
+    })
+}
+
 fn cell_width(part: &Part, record: &Record) -> i32 {
     let note = record
         .note
         .as_ref()
         .map_or(0, |note| width(&note.to_string()));
-    width(&cell_text(part, record)).max(note) + 1
+    width(&part.spell(record)).max(note) + 1
 }
 
 /// Places as many cells as fit around the one at `focus`. Returns their indexes and their columns.
@@ -237,7 +248,7 @@ fn hue(part: &Part) -> Option<u8> {
     match part.kind {
         PartKind::Log => None,
         PartKind::Memtable | PartKind::Index => Some(3),
-        _ => Some([0, 1, 2, 4, 5][part.name.bytes().map(usize::from).sum::<usize>() % 5]),
+        _ => Some([0, 1, 2, 4, 5][part.number as usize % 5]),
     }
 }
 
@@ -295,6 +306,7 @@ pub(super) fn draw_part<'a>(
             Ink::OnBand(hue),
         );
     }
+    let common = common_note(part);
     for (index, &x) in shown.clone().zip(&places) {
         let record = &records[index];
         let ink = match record {
@@ -307,10 +319,14 @@ pub(super) fn draw_part<'a>(
         if index > 0 && records[index - 1].block != record.block {
             canvas.rule(point(x - 1, y), "▏", Ink::TintOnBand(Tint::Dim, hue));
         }
-        canvas.text(point(x, y), &cell_text(part, record), ink);
-        if let Some(note) = &record.note {
+        canvas.text(point(x, y), &part.spell(record), ink);
+        if let Some(note) = record.note.as_ref().filter(|_| common.is_none()) {
             canvas.mark(point(x, y + 1), note);
         }
+    }
+    if let Some(note) = common {
+        let words = format!("all {} {}", records.len(), note.words);
+        canvas.mark(point(NAME_COLUMNS + 1, y + 1), &note.sign.mark(words));
     }
     if let Some(remark) = &part.remark {
         let tint = if remark.sign == Sign::Routine {

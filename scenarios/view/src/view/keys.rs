@@ -1,10 +1,11 @@
-//! A storage engine's keys after one command, and what that command changed.
+//! The keys in a small storage engine after one command, and what that command changed.
 
-use crate::view::marks::Mark;
+use super::marks::Mark;
+use super::{ColumnStyle, TableCell, TableColumn, TableRow, TableView, Tone};
 
-/// The picture of an engine in a playground.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EngineDrawing {
+/// The keys of a playground's engine, or of a replica in a small run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KeysView {
     /// The engine's name, such as `LSM tree`.
     pub title: &'static str,
     /// What the command did.
@@ -30,6 +31,8 @@ pub struct Part {
     pub kind: PartKind,
     /// The name, such as `table 3`.
     pub name: String,
+    /// The number in the name, or 0 if it has none.
+    pub number: u64,
     /// The records, in the order in which they are stored.
     pub records: Vec<Record>,
     /// Whether the command created, removed or altered this part.
@@ -64,7 +67,7 @@ pub enum PartKind {
 pub struct Record {
     /// The key.
     pub key: String,
-    /// The value, or `None` for a tombstone or a separator.
+    /// The value, or `None` for a tombstone, a separator or a value that was not read.
     pub value: Option<String>,
     /// The number of the table's block that holds it, from 0.
     pub block: usize,
@@ -76,12 +79,47 @@ pub struct Record {
     pub note: Option<Mark>,
 }
 
+impl KeysView {
+    /// Returns a row for each part that the engine has now.
+    pub fn to_table(&self) -> TableView {
+        let row = |part: &Part| {
+            let records = Vec::from_iter(part.records.iter().map(|record| part.spell(record)));
+            let remark = part.remark.as_ref().map(Mark::to_string);
+            let is_in_memory = part.is_in_memory() || part.is_dirty;
+            let medium = if is_in_memory { "memory" } else { "disk" };
+            let cells = [
+                medium,
+                &part.name,
+                &records.join(" "),
+                &remark.unwrap_or_default(),
+            ];
+            TableRow::new(Vec::from(
+                cells.map(|text| TableCell::new(text, Tone::Plain)),
+            ))
+        };
+        let columns =
+            ["where", "part", "keys", ""].map(|title| TableColumn::new(title, ColumnStyle::Text));
+        TableView::new(columns.into(), self.after.iter().map(row).collect())
+    }
+}
+
 impl Part {
+    /// Writes one of the part's records, as in `fig=3`. A tombstone has a dagger.
+    pub fn spell(&self, record: &Record) -> String {
+        match (&record.value, self.kind) {
+            (None, PartKind::Inner | PartKind::Leaf) => record.key.clone(),
+            (Some(segment), PartKind::Index) => format!("{}→{segment}", record.key),
+            (Some(value), _) => format!("{}={value}", record.key),
+            (None, _) => format!("{}†", record.key),
+        }
+    }
+
     /// Creates a part that the command has not touched.
     pub fn new(kind: PartKind, name: String, records: Vec<Record>) -> Self {
         Self {
             kind,
             name,
+            number: 0,
             records,
             is_changed: false,
             is_dirty: false,
