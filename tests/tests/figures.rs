@@ -8,8 +8,9 @@ use seedbed_session::{self as session, Injection, Keep, Session};
 use seedbed_sim::{Direction, EventId, Fault, InFlight, Instant, LinkTarget, NodeId, Seed, Span};
 use seedbed_tests::long;
 use seedbed_tests::runs::{node, open, parse};
+use seedbed_view::view::values::PeriodKind;
 use seedbed_view::view::{
-    BandKind, ClusterShape, Delivery, DiagramQuery, DiagramView, Emphasis, Flow, TimeAxis,
+    ClusterShape, Delivery, DiagramQuery, DiagramView, Emphasis, Flow, TimeAxis,
 };
 
 const TO_FOLLOWER: LinkTarget = LinkTarget {
@@ -205,16 +206,16 @@ fn faults_show_as_bands_and_in_the_fate_of_messages() {
         in_flight,
     };
     for (fault, band, delivery) in [
-        (cut(InFlight::Lost), BandKind::Fault, Delivery::Lost),
-        (cut(InFlight::Held), BandKind::Fault, Delivery::Held),
+        (cut(InFlight::Lost), PeriodKind::Fault, Delivery::Lost),
+        (cut(InFlight::Held), PeriodKind::Fault, Delivery::Held),
         (
             Fault::Pause { node: NodeId(1) },
-            BandKind::Paused,
+            PeriodKind::Paused,
             Delivery::Queued,
         ),
         (
             Fault::Crash { node: NodeId(1) },
-            BandKind::Down,
+            PeriodKind::Down,
             Delivery::Rejected,
         ),
     ] {

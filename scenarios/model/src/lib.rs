@@ -7,6 +7,7 @@
 pub mod catalog;
 pub mod cluster;
 pub mod families;
+pub mod fault_words;
 pub mod file;
 pub mod nemesis;
 pub mod promises;

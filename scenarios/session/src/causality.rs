@@ -10,8 +10,10 @@ use std::sync::Arc;
 use seedbed_checkers::history::{Completion, History, Operation};
 use seedbed_model::file::model::Scenario;
 use seedbed_ordered::SortedSet;
-use seedbed_sim::{ChunkedVec, EventId, Instant, NodeId, Record, RecordKind, Trace};
+use seedbed_sim::{ChunkedVec, EventId, RecordKind, Trace};
 use seedbed_view::view::{CausalityView, LogLine, MessageKind};
+
+use crate::timeline::PeriodLog;
 
 const CAUSES_MAX: usize = 64;
 const EFFECTS_MAX: usize = 512;
@@ -29,16 +31,7 @@ pub(super) struct CausalIndex {
     pub(super) sends: ChunkedVec<EventId>,
     /// The message kinds that occur in `sends`, in order of first use.
     kinds: Vec<&'static str>,
-    /// The periods in which nodes were down, ordered by start time.
-    pub(super) downtimes: Arc<Vec<Downtime>>,
-}
-
-/// The time from a crash or halt to the next boot.
-#[derive(Clone, Copy)]
-pub(super) struct Downtime {
-    pub(super) node: NodeId,
-    pub(super) from: Instant,
-    pub(super) to: Option<Instant>,
+    pub(super) periods: Arc<PeriodLog>,
 }
 
 /// The edges of an event, stored as event numbers, where 0 means no edge. The direct effects of an
@@ -76,9 +69,11 @@ impl CausalIndex {
                 previous_sibling: std::mem::replace(&mut cause.last_effect, number),
             };
             *self.edges_mut(event) = edges;
+            PeriodLog::observe(&mut self.periods, event, record, trace, scenario);
             if record.kind != RecordKind::Send {
-                self.track_downtime(record);
-            } else if self.is_heartbeat(trace, scenario, event) {
+                continue;
+            }
+            if self.is_heartbeat(trace, scenario, event) {
                 self.heartbeats.push(event);
             } else {
                 self.sends.push(event);
@@ -109,30 +104,6 @@ impl CausalIndex {
             && trace
                 .get(send)
                 .is_some_and(|it| periodic.contains(&trace.kind_of(it).0))
-    }
-
-    fn track_downtime(&mut self, record: &Record) {
-        let node = record.node;
-        match record.kind {
-            RecordKind::Crash | RecordKind::Halt => {
-                let from = Instant::from_nanos(record.detail);
-                Arc::make_mut(&mut self.downtimes).push(Downtime {
-                    node,
-                    from,
-                    to: None,
-                });
-            }
-            RecordKind::Boot => {
-                let downtimes = Arc::make_mut(&mut self.downtimes).iter_mut().rev();
-                for downtime in downtimes
-                    .filter(|it| it.node == node)
-                    .take_while(|it| it.to.is_none())
-                {
-                    downtime.to = Some(record.at);
-                }
-            }
-            _ => {}
-        }
     }
 
     /// Returns the invocation, replica timer, group commit, boot or fault from which an event

@@ -2,7 +2,7 @@
 
 use seedbed_base::inspect::{Retained, SlotState};
 use seedbed_sim::RecordKind;
-pub(super) use seedbed_sim::describe::{event, fault, trigger};
+pub(super) use seedbed_sim::describe::{event, fault};
 use seedbed_view::view::{Tone, bytes};
 
 /// Returns whether an event is a failure, a fault or a recovery.

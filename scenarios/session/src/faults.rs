@@ -8,7 +8,7 @@ use super::event_text;
 
 /// A fault in a run.
 #[derive(Clone, Debug)]
-pub(super) struct FaultEntry {
+pub struct FaultEntry {
     /// The fault's ID, or `None` if it has not begun yet.
     pub(super) id: Option<FaultId>,
     pub(super) fault: Fault,

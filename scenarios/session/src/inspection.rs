@@ -24,6 +24,7 @@ use super::labels::NodeLabels;
 use super::narration::{names_replicas, narrated_report, stops};
 use super::reports::{ProofDetail, report};
 use super::storage::look;
+use super::timeline::Timeline;
 use super::{Asked, Session, event_text, events, insides, judgement, sections, views};
 
 impl Session {
@@ -151,7 +152,13 @@ impl Session {
     /// Returns the space-time diagram up to the current time. It includes messages only with
     /// [`Keep::Everything`](crate::Keep::Everything).
     pub fn diagram(&self, query: &DiagramQuery) -> DiagramView {
-        super::diagram::view(&self.plan, &self.core, query)
+        super::diagram::view(&self.timeline(), query)
+    }
+
+    /// Returns the operations, messages and periods up to the current time. It is complete only
+    /// with [`Keep::Everything`](crate::Keep::Everything).
+    pub fn timeline(&self) -> Timeline<'_> {
+        Timeline::new(&self.plan, &self.core)
     }
 
     /// Returns the current shape and links of the cluster.

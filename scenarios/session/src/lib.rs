@@ -66,6 +66,7 @@ pub mod steered;
 mod storage;
 mod store_audit;
 mod symptoms;
+pub mod timeline;
 mod topology;
 mod values;
 mod view_cache;

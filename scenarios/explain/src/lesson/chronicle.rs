@@ -4,17 +4,17 @@ use seedbed_checkers::bounds::Unit;
 use seedbed_checkers::history::{History, Operation};
 use seedbed_checkers::measures::Access;
 use seedbed_model::file::Scenario;
-use seedbed_model::file::model::{Replica, is_clock_fault};
+use seedbed_model::file::model::Replica;
 use seedbed_model::trace::What;
 use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_session::Session;
-use seedbed_sim::{
-    CrashPolicy, DiskConfig, DiskFault, DiskFaultKind, Fault, Instant, NodeId, Span, Syncs,
-};
+use seedbed_session::timeline::{Cause, Timeline};
+use seedbed_sim::{CrashPolicy, DiskConfig, Instant, NodeId, Span, Syncs};
 use seedbed_storage::EngineKind;
 use seedbed_view::view::chronicle::{Callout, Chronicle, Lane, Period};
-use seedbed_view::view::marks::{Mark, Sign};
-use seedbed_view::view::{FaultView, IncidentKind, MainPicture, NodeRole, NodeView, View, Window};
+use seedbed_view::view::marks::Sign;
+use seedbed_view::view::values::PeriodKind;
+use seedbed_view::view::{IncidentKind, MainPicture, NodeRole, NodeView, View, Window};
 
 use super::{Script, Story, backlogs};
 
@@ -30,8 +30,9 @@ pub fn chronicle(
 ) -> Chronicle {
     let view = finished.view(Window::plain(Instant::ZERO, finished.now()));
     let history = finished.history();
-    let nodes = node_lanes(finished, &view, &history);
-    let mut others = fault_lanes(&view);
+    let timeline = finished.timeline();
+    let nodes = node_lanes(&timeline, &view);
+    let mut others = fault_lanes(&timeline);
     others.extend(disk_lane(scenario, view.now));
     let mut scenes = script.iter().flat_map(|script| &script.scenes);
     if scenes.any(|scene| scene.picture == Some(MainPicture::Latency)) {
@@ -148,7 +149,7 @@ fn with_roles(finished: &Session, view: &View, history: &History, nodes: Vec<Lan
 
 /// Returns a lane for each node, with the periods in which it leads, runs a long read, is
 /// paused or is down.
-fn node_lanes(finished: &Session, view: &View, history: &History) -> Vec<Lane> {
+fn node_lanes(timeline: &Timeline<'_>, view: &View) -> Vec<Lane> {
     let mut lanes = Vec::from_iter(view.nodes.iter().map(|node| Lane {
         name: node.name.clone(),
         usual: Some("up".to_owned()),
@@ -158,11 +159,31 @@ fn node_lanes(finished: &Session, view: &View, history: &History) -> Vec<Lane> {
         let to = to.unwrap_or(view.now);
         lanes[node.index()].periods.push(Period { from, to, mark });
     };
-    for reign in &view.reigns {
-        let words = format!("leads, in epoch {}", reign.epoch);
-        add(reign.node, reign.from, reign.to, Sign::Routine.mark(words));
+    let mut periods = Vec::from_iter(&timeline.periods);
+    periods.order_by_key(|period| period.kind);
+    for period in periods {
+        let mark = match (period.kind, &period.cause) {
+            (PeriodKind::Leads, Cause::Term { epoch }) => {
+                Sign::Routine.mark(format!("leads, in epoch {epoch}"))
+            }
+            (PeriodKind::Down, Cause::Halt) => Sign::Harm.mark("stops itself"),
+            (PeriodKind::Down, _) if !period.is_before_joining() => Sign::Harm.mark("down"),
+            (PeriodKind::Down | PeriodKind::Paused, _) => {
+                Sign::Trouble.mark(timeline.label(period, ""))
+            }
+            _ => continue,
+        };
+        for node in &period.nodes {
+            add(
+                *node,
+                period.from.at,
+                period.to.map(|to| to.at),
+                mark.clone(),
+            );
+        }
     }
-    for read in history
+    for read in timeline
+        .history
         .operations()
         .filter(|read| &*read.load == "script" && !read.is_update())
     {
@@ -181,59 +202,21 @@ fn node_lanes(finished: &Session, view: &View, history: &History) -> Vec<Lane> {
             );
         }
     }
-    for fault in &view.faults {
-        if let Fault::Pause { node } = fault.fault {
-            add(node, fault.from, fault.to, Sign::Trouble.mark("paused"));
-        }
-    }
-    // Until its first boot, a node is missing from the cluster.
-    let missing = (Instant::ZERO, Sign::Trouble.mark("not started yet"));
-    let mut downs: Vec<Option<(Instant, Mark)>> = vec![Some(missing); view.nodes.len()];
-    for event in finished.events() {
-        let Some(down) = downs.get_mut(event.node.index()) else {
-            continue;
-        };
-        match event.what {
-            What::Crash { .. } => *down = down.take().or(Some((event.at, Sign::Harm.mark("down")))),
-            What::Halt { .. } => *down = Some((event.at, Sign::Harm.mark("stops itself"))),
-            What::Boot { .. } => {
-                if let Some((from, mark)) = down.take().filter(|(from, _)| *from < event.at) {
-                    add(event.node, from, Some(event.at), mark);
-                }
-            }
-            _ => {}
-        }
-    }
-    for (node, down) in view.nodes.iter().zip(downs) {
-        if let Some((from, mark)) = down.filter(|_| node.role != NodeRole::Client) {
-            add(node.id, from, None, mark);
-        }
-    }
     lanes
 }
 
 /// Returns lanes for the faults that no node's lane shows. Faults that overlap get separate lanes.
-fn fault_lanes(view: &View) -> Vec<Lane> {
+fn fault_lanes(timeline: &Timeline<'_>) -> Vec<Lane> {
     let mut lanes: Vec<Lane> = Vec::new();
-    let key = |fault: &FaultView| (fault.fault.name(), fault.from, fault.to);
-    for alike in view.faults.chunk_by(|one, other| key(one) == key(other)) {
-        let Some(mut words) = fault_words(&alike[0], view) else {
+    for fault in &timeline.periods {
+        if fault.kind != PeriodKind::Fault || matches!(fault.cause, Cause::Clock(_)) {
             continue;
-        };
-        if alike.len() > 1 {
-            words += &format!(", and {} more like it", alike.len() - 1);
         }
-        let to = match &alike[0].fault {
-            Fault::Disk(DiskFault {
-                kind: DiskFaultKind::SyncErrors(chance),
-                ..
-            }) if chance.count_max == Some(1) => alike[0].from,
-            _ => alike[0].to.unwrap_or(view.now),
-        };
+        let (from, end) = (fault.from.at, fault.to.map_or(timeline.now(), |to| to.at));
         let period = Period {
-            from: alike[0].from,
-            to,
-            mark: Sign::Trouble.mark(words),
+            from,
+            to: if fault.strikes_once() { from } else { end },
+            mark: Sign::Trouble.mark(timeline.summary(fault)),
         };
         let is_free = |lane: &&mut Lane| lane.periods.iter().all(|other| other.to < period.from);
         match lanes.iter_mut().find(is_free) {
@@ -246,45 +229,6 @@ fn fault_lanes(view: &View) -> Vec<Lane> {
         }
     }
     lanes
-}
-
-fn fault_words(fault: &FaultView, view: &View) -> Option<String> {
-    let name = |node: &NodeId| &*view.nodes[node.index()].name;
-    Some(match &fault.fault {
-        Fault::Crash { .. }
-        | Fault::CrashAtDiskOperation { .. }
-        | Fault::CrashAfterSend { .. }
-        | Fault::CrashAfterNote { .. }
-        | Fault::SiteDown { .. }
-        | Fault::Leave { .. }
-        | Fault::Pause { .. } => return None,
-        Fault::Partition { sides, .. } => {
-            let smallest = sides.iter().min_by_key(|side| side.len())?;
-            let names = Vec::from_iter(smallest.iter().map(name));
-            format!("{} cut off", names.join(" and "))
-        }
-        Fault::Delay { link, extra } => {
-            format!("slow link to {}, {extra} longer", name(&link.to))
-        }
-        Fault::Jitter { link, .. } => {
-            format!(
-                "varying delays from {} to {}",
-                name(&link.from),
-                name(&link.to)
-            )
-        }
-        Fault::Disk(disk) => {
-            format!(
-                "{}, on the disk of {}",
-                disk.kind.name().replace('-', " "),
-                name(&disk.node)
-            )
-        }
-        clock if is_clock_fault(clock) => {
-            format!("wrong clock, at {}", name(clock.nodes().first()?))
-        }
-        _ => fault.what.clone(),
-    })
 }
 
 /// Returns one lane for all requests, or one each for reads and writes if only one kind stalls.

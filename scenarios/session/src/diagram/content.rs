@@ -2,15 +2,17 @@
 
 use seedbed_checkers::history::{Completion, Operation};
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
-use seedbed_sim::{ChunkedVec, DropReason, EventId, Instant, NodeId, RecordKind};
+use seedbed_sim::{ChunkedVec, EventId, Fault, Instant, NodeId, RecordKind};
 use seedbed_text::layout::excerpt;
+use seedbed_view::view::values::PeriodKind;
 use seedbed_view::view::{
-    ArrowView, Delivery, DiagramQuery, DiagramView, Emphasis, OperationBarView, OperationState,
-    TimeAxis,
+    ArrowView, BandView, Delivery, DiagramQuery, DiagramView, Emphasis, OperationBarView,
+    OperationState, TimeAxis,
 };
 
 use super::filter::Filter;
 use super::{Source, Story};
+use crate::timeline::{Cause, Message, Timeline};
 use crate::views::endpoint;
 
 /// The number of recent sends, and of recent operations, to examine.
@@ -54,6 +56,7 @@ impl<'a> Content<'a> {
             filter,
             story,
             has_lane: source
+                .run
                 .plan
                 .scenario
                 .node_ids()
@@ -66,7 +69,7 @@ impl<'a> Content<'a> {
     /// Replaces the messages and operations of a view. Heartbeats are included only if the filter
     /// asks for them.
     pub(super) fn gather(&self, range: Range, view: &mut DiagramView) {
-        let index = self.source.index;
+        let index = self.source.run.index;
         let mut sends = self.sends(&index.sends, range, &mut view.is_thinned);
         if self.filter.kinds.is_some() {
             sends.extend(self.sends(&index.heartbeats, range, &mut view.is_thinned));
@@ -77,21 +80,21 @@ impl<'a> Content<'a> {
         sends.dedup();
         view.messages = self.arrows(&sends);
 
-        let first = self.source.operations_before(self.first_event(range));
+        let first = self.source.run.operations_before(self.first_event(range));
         let mut operations: SortedMap<EventId, &Operation> = sample(
             range,
             first,
-            self.source.history.operation_count(),
+            self.source.run.history.operation_count(),
             &mut view.is_thinned,
         )
-        .map(|index| self.source.operation(index))
+        .map(|index| self.source.run.operation(index))
         .filter(|it| self.shows_operation(it))
         .take(GATHERED_MAX + LOOKBACK)
         .map(|it| (it.invoked_by, it))
         .collect();
         let origins = wanted.filter(|it| index.origin(**it) == **it);
         for operation in origins
-            .filter_map(|it| self.source.operation_of(*it))
+            .filter_map(|it| self.source.run.operation_of(*it))
             .filter(|it| self.shows_operation(it))
         {
             operations.insert(operation.invoked_by, operation);
@@ -126,12 +129,12 @@ impl<'a> Content<'a> {
         let has_room = view.operations.len() <= 2 * self.budget;
         for bar in &mut view.operations {
             if (has_room || bar.emphasis == Emphasis::Stressed)
-                && let Some(operation) = self.source.operation_of(bar.event)
+                && let Some(operation) = self.source.run.operation_of(bar.event)
                 && (bar.emphasis != Emphasis::Dimmed || &*operation.load == "script")
             {
-                bar.labels = match self.source.history.accesses(operation.id) {
+                bar.labels = match self.source.run.history.accesses(operation.id) {
                     Some(_) if operation.executes() => transaction_labels(operation),
-                    _ => match endpoint(self.source.plan, operation) {
+                    _ => match endpoint(self.source.run.plan, operation) {
                         Some(endpoint) => request_labels(&endpoint, operation),
                         None => labels(operation),
                     },
@@ -152,7 +155,7 @@ impl<'a> Content<'a> {
         if view.messages.iter().map(cost).sum::<usize>() <= self.budget {
             return;
         }
-        let origin = |message: &ArrowView| self.source.index.origin(message.event);
+        let origin = |message: &ArrowView| self.source.run.index.origin(message.event);
         let mut sizes: SortedMap<EventId, usize> = SortedMap::new();
         let mut lossy = SortedSet::new();
         let mut room = self.budget;
@@ -170,6 +173,7 @@ impl<'a> Content<'a> {
         ranked.sort_by_cached_key(|origin| {
             let is_visible = self
                 .source
+                .run
                 .trace
                 .get(*origin)
                 .is_some_and(|it| self.has_lane[it.node.index()]);
@@ -207,7 +211,7 @@ impl<'a> Content<'a> {
     fn add_heartbeats(&self, view: &mut DiagramView) {
         let mut is_sampled = false;
         let mut sends = self.sends(
-            &self.source.index.heartbeats,
+            &self.source.run.index.heartbeats,
             Range::Since(view.from),
             &mut is_sampled,
         );
@@ -234,7 +238,7 @@ impl<'a> Content<'a> {
     fn first_event(&self, range: Range) -> EventId {
         match range {
             Range::Latest => EventId::OUTSIDE,
-            Range::Since(from) => self.source.trace.first_at(from),
+            Range::Since(from) => self.source.run.trace.first_at(from),
         }
     }
 
@@ -259,14 +263,17 @@ impl<'a> Content<'a> {
 
     fn shows_send(&self, event: EventId) -> bool {
         let Self { source, filter, .. } = self;
-        source.trace.get(event).is_some_and(|send| {
+        source.run.trace.get(event).is_some_and(|send| {
             send.kind == RecordKind::Send
                 && send.node != send.peer
                 && self.has_lane[send.node.index()]
                 && self.has_lane[send.peer.index()]
                 && (filter.allows_node(send.node) || filter.allows_node(send.peer))
                 && (!filter.needs_operation()
-                    || filter.allows(source.trace.kind_of(send).0, source.operation_of(event)))
+                    || filter.allows(
+                        source.run.trace.kind_of(send).0,
+                        source.run.operation_of(event),
+                    ))
         })
     }
 
@@ -277,7 +284,7 @@ impl<'a> Content<'a> {
             .as_ref()
             .and_then(|it| it.replica.as_deref());
         let took_part = |node: &NodeId| {
-            *node == client || replica == Some(&self.source.plan.names[node.index()])
+            *node == client || replica == Some(&self.source.run.plan.names[node.index()])
         };
         self.has_lane[client.index()]
             && self
@@ -289,47 +296,21 @@ impl<'a> Content<'a> {
     }
 
     fn arrows(&self, sends: &[EventId]) -> Vec<ArrowView> {
-        let source = self.source;
-        let mut arrows = Vec::with_capacity(sends.len());
-        for &event in sends {
-            let Some(send) = source.trace.get(event) else {
-                continue;
-            };
-            let left_at = Instant::from_nanos(send.detail);
-            let arrow = |delivery, ends_at: Instant| ArrowView {
-                event,
-                from: source.lane(send.node),
-                to: source.lane(send.peer),
-                kind: source.index.message_kind(source.trace.kind_of(send).0),
-                left_at,
-                ends_at: ends_at.max(left_at),
-                delivery,
-                emphasis: self.emphasis(event),
-            };
-            let count = arrows.len();
-            for end in source
-                .index
-                .direct_effects(event)
-                .filter_map(|it| source.trace.get(it))
-            {
-                match end.kind {
-                    RecordKind::Deliver => arrows.push(arrow(Delivery::Delivered, end.at)),
-                    RecordKind::Drop => arrows.push(arrow(dropped(end.detail), end.at)),
-                    _ => {}
-                }
-            }
-            let copies = &source.in_flight[source.in_flight.partition_point(|it| it.0 < event)..];
-            for &(_, arrives_at) in copies.iter().take_while(|it| it.0 == event) {
-                arrows.push(match arrives_at {
-                    Instant::NEVER => arrow(Delivery::Held, source.now),
-                    _ => arrow(Delivery::InFlight, arrives_at),
-                });
-            }
-            if arrows.len() == count {
-                arrows.push(arrow(Delivery::Queued, source.now));
-            }
+        let mut copies = Vec::with_capacity(sends.len());
+        for send in sends {
+            self.source.run.add_copies(*send, &mut copies);
         }
-        arrows
+        let arrow = |message: Message| ArrowView {
+            event: message.send,
+            from: self.source.lane(message.from),
+            to: self.source.lane(message.to),
+            kind: self.source.run.index.message_kind(message.kind),
+            left_at: message.left_at,
+            ends_at: message.ends_at,
+            delivery: message.delivery,
+            emphasis: self.emphasis(message.send),
+        };
+        copies.into_iter().map(arrow).collect()
     }
 
     fn bar(&self, operation: &Operation) -> OperationBarView {
@@ -341,7 +322,7 @@ impl<'a> Content<'a> {
             to: operation
                 .completed
                 .as_ref()
-                .map_or(self.source.now, |it| it.at),
+                .map_or(self.source.run.now(), |it| it.at),
             labels: Default::default(),
             state: match operation.completion() {
                 None => OperationState::Open,
@@ -367,6 +348,38 @@ impl<'a> Content<'a> {
     }
 }
 
+/// Returns the periods of the given lanes, in drawing order. Arrows show the fates of single
+/// messages, and a clock that is always wrong would cover its whole lane.
+pub(super) fn bands(run: &Timeline<'_>, lanes: &[NodeId]) -> Vec<BandView> {
+    let mut bands = Vec::new();
+    for period in &run.periods {
+        let nodes = Vec::from_iter(
+            lanes
+                .iter()
+                .copied()
+                .filter(|node| period.nodes.contains(node)),
+        );
+        if nodes.is_empty() || matches!(period.cause, Cause::Clock(_) | Cause::Message(_)) {
+            continue;
+        }
+        let is_on_links = period.fault().is_some_and(Fault::touches_links);
+        let label = match period.kind {
+            PeriodKind::Down => Some("down".to_owned()),
+            _ if is_on_links => run.fault_name(period),
+            _ => None,
+        };
+        bands.push(BandView {
+            kind: period.kind,
+            nodes,
+            from: period.from.at,
+            to: period.to.map_or(run.now(), |to| to.at).max(period.from.at),
+            label: label.unwrap_or_else(|| run.label(period, "")),
+        });
+    }
+    bands.order_by_key(|band| band.kind);
+    bands
+}
+
 /// Returns the indexes to examine in a list of `count` items, latest first. `first` is the first
 /// item of the range.
 fn sample(
@@ -388,18 +401,6 @@ fn sample(
     (start.next_multiple_of(stride)..count)
         .step_by(stride)
         .rev()
-}
-
-fn dropped(detail: u64) -> Delivery {
-    match DropReason::from_detail(detail) {
-        Some(
-            DropReason::ReceiverDown
-            | DropReason::ConnectionReset
-            | DropReason::InboxFull
-            | DropReason::Unhandled,
-        ) => Delivery::Rejected,
-        _ => Delivery::Lost,
-    }
 }
 
 fn labels(operation: &Operation) -> [String; 3] {

@@ -46,7 +46,7 @@ impl Filter {
             }
         }
         if filter.needs_operation() {
-            let recent = source.history.operations().rev().take(SCANNED_MAX);
+            let recent = source.run.history.operations().rev().take(SCANNED_MAX);
             let matching: Vec<_> = recent
                 .filter(|it| filter.allows("", Some(it)))
                 .take(LATEST_MATCHES)
@@ -55,9 +55,13 @@ impl Filter {
                 .latest_matches
                 .extend(matching.iter().map(|it| it.invoked_by));
             for operation in matching {
-                let effects = source.index.effects(source.trace, operation.invoked_by);
+                let effects = source
+                    .run
+                    .index
+                    .effects(source.run.trace, operation.invoked_by);
                 let is_send = |event: &EventId| {
                     source
+                        .run
                         .trace
                         .get(*event)
                         .is_some_and(|it| it.kind == RecordKind::Send)
@@ -71,20 +75,27 @@ impl Filter {
     }
 
     fn add(&mut self, word: &str, source: &Source<'_>) {
-        let names: Vec<&str> = source.plan.names.iter().map(String::as_str).collect();
+        let names: Vec<&str> = source.run.plan.names.iter().map(String::as_str).collect();
         let mut kinds = source
+            .run
             .plan
             .scenario
             .cluster
             .protocol
             .message_kinds()
             .to_vec();
-        for operation in source.history.operations().rev().take(RECENT_OPERATIONS) {
+        for operation in source
+            .run
+            .history
+            .operations()
+            .rev()
+            .take(RECENT_OPERATIONS)
+        {
             if !kinds.contains(&operation.function.name()) {
                 kinds.push(operation.function.name());
             }
         }
-        let is_key = |word| source.history.find_key(word).is_some();
+        let is_key = |word| source.run.history.find_key(word).is_some();
         let (field, word) = match word.split_once(':') {
             Some((field @ ("node" | "kind" | "key"), rest)) => (field, rest),
             _ if names.contains(&word) => ("node", word),

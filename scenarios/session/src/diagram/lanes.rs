@@ -1,7 +1,8 @@
 //! Chooses the nodes that get a lane in the diagram.
 
 use seedbed_sim::NodeId;
-use seedbed_view::view::{BandKind, DiagramQuery, DiagramView};
+use seedbed_view::view::values::PeriodKind;
+use seedbed_view::view::{DiagramQuery, DiagramView};
 
 use super::filter::Filter;
 use super::{Source, Story};
@@ -20,7 +21,7 @@ pub(super) fn choose(
     filter: &Filter,
     story: &Story,
 ) -> (Vec<NodeId>, usize) {
-    let scenario = &source.plan.scenario;
+    let scenario = &source.run.plan.scenario;
     let mut eligible = eligible(source, filter);
     for node in scenario.node_ids() {
         let is_eligible = std::mem::take(&mut eligible[node.index()]);
@@ -49,29 +50,27 @@ pub(super) fn choose(
     for origin in filter
         .latest_matches
         .iter()
-        .filter(|it| source.index.origin(**it) == **it)
+        .filter(|it| source.run.index.origin(**it) == **it)
     {
         let events = filter
             .latest_matches
             .iter()
-            .filter(|it| source.index.origin(**it) == *origin);
+            .filter(|it| source.run.index.origin(**it) == *origin);
         ranked.extend(
             events
                 .take(3)
-                .filter_map(|it| source.trace.get(*it))
+                .filter_map(|it| source.run.trace.get(*it))
                 .map(|it| source.lane(it.peer)),
         );
     }
     if story.nodes.is_empty() && filter.latest_matches.is_empty() {
         ranked.extend(active_clients(source).iter().take(client_lanes));
     }
-    ranked.extend(
-        source
-            .reigns
-            .iter()
-            .filter(|it| it.to.is_none())
-            .map(|it| it.node),
-    );
+    for period in &source.run.periods {
+        if period.kind == PeriodKind::Leads && period.to.is_none() {
+            ranked.extend(&period.nodes);
+        }
+    }
     ranked.push(scenario.leader());
     ranked.extend(scenario.node_ids());
     ranked.retain(|node| std::mem::take(&mut eligible[node.index()]));
@@ -87,12 +86,12 @@ pub(super) fn choose(
 /// Removes the lanes on which nothing happens. In a small cluster, an idle replica stays, because it
 /// matters that nothing reached it.
 pub(super) fn drop_idle(source: &Source<'_>, story: &Story, view: &mut DiagramView) {
-    let replicas = source.plan.replica_count();
+    let replicas = source.run.plan.replica_count();
     let is_used = |node: &NodeId| {
         node.index() < replicas && replicas <= 3
             || (view.messages.iter()).any(|it| [it.from, it.to].contains(node))
             || view.operations.iter().any(|it| it.node == *node)
-            || (view.bands.iter()).any(|it| it.kind != BandKind::Fault && it.nodes.contains(node))
+            || (view.bands.iter()).any(|it| it.kind != PeriodKind::Fault && it.nodes.contains(node))
     };
     let used = Vec::from_iter(view.lanes.iter().copied().filter(is_used));
     let has_lane = |node: &NodeId| view.lanes.contains(&source.lane(*node));
@@ -122,6 +121,7 @@ fn capacity(rows: u16, count: usize) -> usize {
 /// a node that the filter names.
 fn eligible(source: &Source<'_>, filter: &Filter) -> Vec<bool> {
     let named: Vec<bool> = source
+        .run
         .plan
         .scenario
         .node_ids()
@@ -129,12 +129,12 @@ fn eligible(source: &Source<'_>, filter: &Filter) -> Vec<bool> {
         .collect();
     let mut eligible = named.clone();
     if filter.nodes.is_some() {
-        for sends in [&source.index.sends, &source.index.heartbeats] {
+        for sends in [&source.run.index.sends, &source.run.index.heartbeats] {
             for send in sends
                 .iter()
                 .rev()
                 .take(RECENT_SENDS)
-                .filter_map(|it| source.trace.get(*it))
+                .filter_map(|it| source.run.trace.get(*it))
             {
                 eligible[send.node.index()] |= named[send.peer.index()];
                 eligible[send.peer.index()] |= named[send.node.index()];
@@ -147,10 +147,15 @@ fn eligible(source: &Source<'_>, filter: &Filter) -> Vec<bool> {
 /// Returns the scripted clients, ordered by their latest operation, followed by the clients of
 /// active workloads. The workload clients are in a fixed order so that lanes do not flicker.
 fn active_clients(source: &Source<'_>) -> Vec<NodeId> {
-    let scenario = &source.plan.scenario;
+    let scenario = &source.run.plan.scenario;
     let mut clients = Vec::new();
     let mut active_loads = vec![false; scenario.loads.len()];
-    let recent = source.history.operations().rev().take(RECENT_OPERATIONS);
+    let recent = source
+        .run
+        .history
+        .operations()
+        .rev()
+        .take(RECENT_OPERATIONS);
     for operation in recent {
         let client = source.client(operation);
         match scenario.client(client).and_then(|it| it.load) {
@@ -161,7 +166,7 @@ fn active_clients(source: &Source<'_>) -> Vec<NodeId> {
     }
     let is_active = |id: &NodeId| {
         scenario.client(*id).is_some_and(|it| {
-            source.history.is_empty() || it.load.is_some_and(|load| active_loads[load])
+            source.run.history.is_empty() || it.load.is_some_and(|load| active_loads[load])
         })
     };
     clients.extend(

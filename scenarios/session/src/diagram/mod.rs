@@ -1,19 +1,18 @@
 //! The live space-time diagram. This module selects the parts of a run to show in a small area.
 //!
 //! `draw` reads a whole trace to make one picture. This view is rebuilt for every
-//! frame, so it reads only a bounded number of events, which it finds through the [causal
-//! index](super::causality).
+//! frame, so it reads only a bounded number of events, which it selects from the run's
+//! [`Timeline`].
 //!
 //! 1. The *story* is the set of events that must be visible: the focused witness, or the causes and
 //!    effects of the selected event. Under a generated load, it is otherwise the latest request.
 //! 2. [`lanes`] chooses the nodes that fit and pass the [`filter`], giving priority to those in the
 //!    story.
-//! 3. [`content`] gathers their messages, operations and [`bands`], and thins out a busy window.
+//! 3. [`content`] gathers their messages, operations and periods, and thins out a busy window.
 //! 4. [`axis`] maps time to positions. An operation takes milliseconds and the next may come
 //!    seconds later, so idle time is compressed unless the query gives a span.
 
 mod axis;
-mod bands;
 mod content;
 mod filter;
 mod lanes;
@@ -21,19 +20,17 @@ mod lanes;
 use std::sync::Arc;
 
 use seedbed_checkers::checkers::CheckId;
-use seedbed_checkers::history::{self, History, Operation, OperationId};
+use seedbed_checkers::history::{Operation, OperationId};
 use seedbed_model::file::model::Arrivals;
-use seedbed_ordered::{SortSlice, SortedSet};
-use seedbed_sim::{EventId, Instant, NodeId, RecordKind, Span, Trace};
+use seedbed_ordered::SortedSet;
+use seedbed_sim::{EventId, Instant, NodeId, RecordKind, Span};
 use seedbed_text::Text;
-use seedbed_view::view::{AnomalyView, DiagramQuery, DiagramView, PoolView, ReignView};
+use seedbed_view::view::{AnomalyView, DiagramQuery, DiagramView, PoolView};
 
 use self::content::{Content, Range};
 use self::filter::Filter;
-use super::causality::{CausalIndex, causes};
-use super::core::Core;
-use super::faults::FaultEntry;
-use super::plan::Plan;
+use super::causality::causes;
+use super::timeline::Timeline;
 use super::topology::pool;
 
 /// The maximum number of a witness's operations whose messages are highlighted. The latest
@@ -43,18 +40,10 @@ const TRACED_OPERATIONS_MAX: usize = 8;
 /// The number of recent operations among which one is chosen to be followed.
 const FOLLOWED_SEARCH_MAX: usize = 64;
 
-/// The protocol-independent data that the diagram needs from a run.
+/// A run's timeline, with the clients that share a lane.
 struct Source<'a> {
-    plan: &'a Plan,
-    now: Instant,
-    trace: &'a Trace,
-    index: &'a CausalIndex,
-    history: &'a History,
-    faults: &'a [FaultEntry],
-    reigns: Vec<ReignView>,
+    run: &'a Timeline<'a>,
     pools: Vec<PoolView>,
-    /// The send event and arrival time of each message in flight.
-    in_flight: Vec<(EventId, Instant)>,
 }
 
 /// The events to highlight.
@@ -79,23 +68,9 @@ pub fn focus_on(operations: Vec<OperationId>, at: Instant) -> Arc<AnomalyView> {
     })
 }
 
-pub(super) fn view(plan: &Plan, core: &Core, query: &DiagramQuery) -> DiagramView {
-    let source = Source {
-        plan,
-        now: core.cluster.now(),
-        trace: core.cluster.trace(),
-        index: &core.causal_index,
-        history: &core.lifecycle.history,
-        faults: &core.lifecycle.faults,
-        pools: Vec::new(),
-        reigns: core.leadership.reign_views(plan),
-        in_flight: core.cluster.arrivals(),
-    };
-    build(source, query)
-}
-
-fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
-    source.in_flight.order();
+pub(super) fn view(run: &Timeline<'_>, query: &DiagramQuery) -> DiagramView {
+    let pools = Vec::new();
+    let mut source = Source { run, pools };
     let filter = Filter::parse(&query.filter, &source);
     let witness = source.witness(query);
     if witness.from.is_none()
@@ -103,11 +78,11 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
             .nodes
             .iter()
             .flatten()
-            .all(|it| source.plan.scenario.client(*it).is_none())
+            .all(|it| source.run.plan.scenario.client(*it).is_none())
     {
         // An open-loop workload has many clients that are nearly always idle, so individual lanes
         // would be empty.
-        let scenario = &source.plan.scenario;
+        let scenario = &source.run.plan.scenario;
         let open = scenario
             .loads
             .iter()
@@ -123,10 +98,10 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
     let followed = is_plain.then(|| source.followed_request(&lanes)).flatten();
     let story = followed.as_ref().unwrap_or(story);
     let content = Content::new(source, query, &filter, story, &lanes);
-    let selected = query.selected.and_then(|event| source.trace.get(event));
+    let selected = query.selected.and_then(|event| source.run.trace.get(event));
     let mut view = DiagramView {
-        to: source.now,
-        bands: bands::all(source, &lanes),
+        to: source.run.now(),
+        bands: content::bands(run, &lanes),
         lanes,
         lane_count,
         pools: source.pools.clone(),
@@ -134,7 +109,7 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
         ..DiagramView::default()
     };
     if let Some(span) = query.span {
-        view.axis = axis::linear(source.now, span);
+        view.axis = axis::linear(source.run.now(), span);
         view.from = view.axis.instant(0);
         content.gather(Range::Since(view.from), &mut view);
     } else if let Some(from) = witness.from {
@@ -147,7 +122,7 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
     } else {
         content.gather(Range::Latest, &mut view);
         view.axis = axis::scrolling(&view, source.hop(), query.columns);
-        view.from = view.axis.instant(0).min(source.now);
+        view.from = view.axis.instant(0).min(source.run.now());
         if let Some(from) = story.from.filter(|from| *from < view.from) {
             fit(&content, from, source, &mut view);
         }
@@ -161,7 +136,7 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
             Some("The window is too busy to search; shorten it".to_owned())
         } else if !filter.is_empty() {
             Some(format!("Nothing here matches \"{}\"", query.filter.trim()))
-        } else if source.index.sends.is_empty() {
+        } else if source.run.index.sends.is_empty() {
             Some("No messages yet".to_owned())
         } else {
             Some("No messages between these nodes in this window".to_owned())
@@ -183,41 +158,13 @@ impl Source<'_> {
     /// Returns the events to highlight for the focused witness. These are the operations that have
     /// begun, the paths to their responses, and the other messages that they caused.
     fn witness(&self, query: &DiagramQuery) -> Story {
-        let ids = query.focus.iter().flat_map(|it| &it.operations);
-        let mut operations: Vec<&Operation> = ids
-            .filter(|id| id.index() < self.history.operation_count())
-            .map(|id| self.history.operation(*id))
-            .collect();
-        // A proof may omit the write whose value a read returned, but a reader needs to see it.
-        let sources = operations
-            .iter()
-            .filter_map(|it| match self.history.source(it.id)? {
-                history::Source::Write(write) => Some(self.history.operation(write)),
-                _ => None,
-            });
-        let sources: Vec<&Operation> = sources.collect();
-        for write in sources {
-            if operations.iter().all(|it| it.id != write.id) {
-                operations.insert(0, write);
-            }
-        }
+        let focus = query.focus.as_deref();
+        let operations = focus.map_or(Vec::new(), |proof| self.run.witness(proof));
         let mut story = Story::default();
         let traced = operations.iter().rev().take(TRACED_OPERATIONS_MAX);
         for operation in traced.clone() {
             self.add(&mut story, operation.invoked_by);
-            let path = operation
-                .completed
-                .iter()
-                .flat_map(|it| causes(self.trace, it.by));
-            for event in path.filter(|it| *it > operation.invoked_by) {
-                if self
-                    .trace
-                    .get(event)
-                    .is_some_and(|it| it.kind == RecordKind::Send)
-                {
-                    self.add(&mut story, event);
-                }
-            }
+            self.add_all(&mut story, self.run.reply_path(operation));
         }
         for operation in &operations {
             self.add(&mut story, operation.invoked_by);
@@ -228,17 +175,13 @@ impl Source<'_> {
             let answer = operation
                 .completed
                 .as_ref()
-                .map(|it| self.index.origin(it.by));
+                .map(|it| self.run.index.origin(it.by));
             for origin in answer
                 .filter(|it| *it > operation.invoked_by)
                 .into_iter()
                 .chain([operation.invoked_by])
             {
-                for event in self.index.effects(self.trace, origin) {
-                    if self.index.origin(event) == origin {
-                        self.add(&mut story, event);
-                    }
-                }
+                self.add_all(&mut story, self.run.consequences(origin));
             }
         }
         story
@@ -247,22 +190,18 @@ impl Source<'_> {
     /// Returns the messages of the latest request of a generated load that has ended, so that the
     /// others can be dimmed. It has no nodes and no start, so lanes and axis stay as they are.
     fn followed_request(&self, lanes: &[NodeId]) -> Option<Story> {
-        let recent = self.history.operations().rev().take(FOLLOWED_SEARCH_MAX);
+        let recent = self
+            .run
+            .history
+            .operations()
+            .rev()
+            .take(FOLLOWED_SEARCH_MAX);
         let mut generated = recent.filter(|it| &*it.load != "script");
         let latest =
             generated.find(|it| it.completed.is_some() && lanes.contains(&self.client(it)))?;
-        let end = latest.completed.as_ref()?;
         let mut story = Story::default();
-        for event in causes(self.trace, end.by) {
-            if event > latest.invoked_by {
-                self.add(&mut story, event);
-            }
-        }
-        for event in self.index.effects(self.trace, latest.invoked_by) {
-            if self.index.origin(event) == latest.invoked_by {
-                self.add(&mut story, event);
-            }
-        }
+        self.add_all(&mut story, self.run.reply_path(latest));
+        self.add_all(&mut story, self.run.consequences(latest.invoked_by));
         self.add(&mut story, latest.invoked_by);
         Some(Story {
             events: story.events,
@@ -271,26 +210,26 @@ impl Source<'_> {
     }
 
     fn selection(&self, event: EventId) -> Option<Story> {
-        let record = self.trace.get(event)?;
+        let record = self.run.trace.get(event)?;
         let mut story = Story {
             events: SortedSet::from([event]),
             nodes: vec![record.node],
             from: Some(record.at),
         };
-        for events in [
-            vec![event],
-            causes(self.trace, event),
-            self.index.effects(self.trace, event),
-        ] {
-            for event in events {
-                self.add(&mut story, event);
-            }
-        }
+        self.add(&mut story, event);
+        self.add_all(&mut story, causes(self.run.trace, event));
+        self.add_all(&mut story, self.run.index.effects(self.run.trace, event));
         Some(story)
     }
 
+    fn add_all(&self, story: &mut Story, events: Vec<EventId>) {
+        for event in events {
+            self.add(story, event);
+        }
+    }
+
     fn add(&self, story: &mut Story, event: EventId) {
-        if let Some(record) = self.trace.get(event)
+        if let Some(record) = self.run.trace.get(event)
             && matches!(record.kind, RecordKind::Send | RecordKind::Invoke)
         {
             story.events.insert(event);
@@ -303,39 +242,11 @@ impl Source<'_> {
     /// nearest replica. It is constant throughout a run.
     fn hop(&self) -> Span {
         const HANDLING: Span = Span::from_micros(300);
-        let scenario = &self.plan.scenario;
+        let scenario = &self.run.plan.scenario;
         let client = scenario.client_id(0);
         let replicas = scenario.node_ids().take(scenario.replicas.len());
         let delays = replicas.map(|replica| scenario.network.between(client, replica).delay.mean());
         delays.min().unwrap_or_default() + HANDLING
-    }
-
-    /// Returns the number of operations invoked before an event.
-    fn operations_before(&self, event: EventId) -> usize {
-        let (mut low, mut high) = (0, self.history.operation_count());
-        while low < high {
-            let middle = low.midpoint(high);
-            if self.operation(middle).invoked_by < event {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        low
-    }
-
-    /// Returns the operation from which an event originates.
-    fn operation_of(&self, event: EventId) -> Option<&Operation> {
-        let origin = self.index.origin(event);
-        self.trace
-            .get(origin)
-            .filter(|it| it.kind == RecordKind::Invoke)?;
-        let index = self.operations_before(origin);
-        (index < self.history.operation_count()).then(|| self.operation(index))
-    }
-
-    fn operation(&self, index: usize) -> &Operation {
-        self.history.operation(OperationId(index as u32))
     }
 
     /// Returns the node on whose lane `node` is drawn.
@@ -348,6 +259,6 @@ impl Source<'_> {
 
     /// Returns the lane of an operation's client.
     fn client(&self, operation: &Operation) -> NodeId {
-        self.lane(self.plan.scenario.client_id(operation.session.0 as usize))
+        self.lane(self.run.client(operation))
     }
 }

@@ -5,16 +5,18 @@ use std::sync::Arc;
 use seedbed_base::inspect::Stretch;
 use seedbed_checkers::failovers::{self, EntryId, Reign};
 use seedbed_model::cluster::Cluster;
-use seedbed_model::families::{logged_writes, words};
+use seedbed_model::families::logged_writes;
 use seedbed_ordered::{SortSlice, SortedMap};
-use seedbed_sim::{Fault, Instant, NodeId, Span};
+use seedbed_sim::{Instant, NodeId, Span};
 use seedbed_text::words::plural;
 use seedbed_view::view::drawings::logs::{LogStory, LogsView, SHORT_ENTRIES_MAX};
 use seedbed_view::view::marks::{Mark, Sign};
+use seedbed_view::view::values::PeriodKind;
 
 use super::logs::ReplicaLog;
 use crate::core::Core;
 use crate::plan::Plan;
+use crate::timeline::Timeline;
 
 /// The size of the largest group whose logs are explained.
 const REPLICAS_MAX: usize = 7;
@@ -162,49 +164,19 @@ impl Run<'_> {
     fn events(&self) -> Vec<String> {
         let name = |node: &NodeId| &self.plan.names[node.index()];
         let mut events: Vec<(Instant, String)> = Vec::new();
-        let begun = self.core.lifecycle.faults.iter().rev();
-        for entry in begun.filter(|entry| entry.id.is_some()).take(EVENTS_MAX) {
-            let mut at = entry.from;
-            let words = match &entry.fault {
-                Fault::Crash { node } => format!("{} crashes", name(node)),
-                // Such a crash waits for a trigger, so only the end of a reign gives its time.
-                Fault::CrashAfterSend { node, .. } | Fault::CrashAfterNote { node, .. } => {
-                    let own = self
-                        .reigns
-                        .iter()
-                        .filter(|reign| *reign.leader == **name(node));
-                    let Some(end) = own.filter_map(|reign| reign.to).find(|end| *end >= at) else {
-                        continue;
-                    };
-                    at = end;
-                    format!("{} crashes", name(node))
-                }
-                Fault::Cut { link, .. } => {
-                    format!("{} is cut off from {}", name(&link.from), name(&link.to))
-                }
-                Fault::Partition { sides, .. } => {
-                    let is_replica = |node: &&NodeId| node.index() < self.plan.replica_count();
-                    let list =
-                        |side: &Vec<NodeId>| words::list(side.iter().filter(is_replica).map(name));
-                    let sides = Vec::from_iter(sides.iter().map(list));
-                    format!("a partition separates {}", sides.join(" from "))
-                }
-                Fault::Delay { link, .. } => {
-                    format!(
-                        "the link from {} to {} is slow",
-                        name(&link.from),
-                        name(&link.to)
-                    )
-                }
-                Fault::Jitter { link, .. } => format!("{}'s messages are late", name(&link.from)),
-                _ => entry.what(&self.plan.names),
-            };
-            if let (Fault::Crash { node }, Some(end), false) =
-                (&entry.fault, entry.to, entry.active)
-            {
-                events.push((end, format!("{} returns", name(node))));
+        let timeline = Timeline::new(self.plan, self.core);
+        let latest = timeline.periods.iter().rev();
+        let latest = latest.filter_map(|period| Some((period, timeline.event(period)?)));
+        for (period, start) in latest.take(EVENTS_MAX) {
+            if let Some(end) = period.to.filter(|_| period.kind == PeriodKind::Down) {
+                let verb = if period.is_before_joining() {
+                    "joins"
+                } else {
+                    "returns"
+                };
+                events.push((end.at, format!("{} {verb}", name(&period.nodes[0]))));
             }
-            events.push((at, words));
+            events.push((period.from.at, start.to_string()));
         }
         events.reverse();
         for series in &self.core.milestones.series {

@@ -1,15 +1,14 @@
-//! Marks harm where it happens, and the protections and routine work that the protocol notes.
+//! Marks what harm does to the bands, and the protections and routine work that the protocol notes.
 
-use std::sync::Arc;
-
-use seedbed_checkers::history::Completion;
+use seedbed_checkers::history::{Completion, Operation};
 use seedbed_model::trace::What;
+use seedbed_view::view::IncidentKind;
 use seedbed_view::view::marks::{Mark, Sign};
-use seedbed_view::view::values::{Disagreement, Remark, When};
-use seedbed_view::view::{IncidentKind, IncidentView};
+use seedbed_view::view::values::{Disagreement, Remark, ValuesView, When};
 
 use super::{Builder, when};
 use crate::evidence::{includes, shows, stored_key};
+use crate::timeline::Harm;
 
 /// The number of times that one remark is made in a picture.
 const REPEATS_MAX: usize = 2;
@@ -21,29 +20,6 @@ pub(super) fn failure(completion: Option<&Completion>) -> Mark {
         _ => "no answer".to_owned(),
     };
     Sign::Trouble.mark(words)
-}
-
-/// Returns the words for an incident at the end of its operation.
-fn harm(incident: &IncidentView) -> &'static str {
-    let violates = |start: &str| {
-        incident
-            .guarantees
-            .iter()
-            .any(|guarantee| guarantee.name.starts_with(start))
-    };
-    match incident.kind {
-        IncidentKind::StaleRead if violates("read-your-writes") => "stale: misses own write",
-        IncidentKind::StaleRead if violates("monotonic-reads") => "older than before",
-        IncidentKind::StaleRead if violates("consistent-prefix") || violates("cc") => {
-            "cause is missing"
-        }
-        IncidentKind::StaleRead => "stale",
-        IncidentKind::LostWrite => "saved, then lost",
-        IncidentKind::UndoneDelete => "undone later",
-        IncidentKind::ConflictingWrites => "both succeed",
-        IncidentKind::Outage => "not served",
-        kind => kind.title(),
-    }
 }
 
 impl Builder<'_> {
@@ -75,7 +51,7 @@ impl Builder<'_> {
                 }
             };
             if let Some(lane) = lane
-                && self.add_remark(lane, when(event), note.mark.clone())
+                && add_remark(&mut self.view, lane, when(event), note.mark.clone())
                 && note.is_refusal
             {
                 self.add_refused(lane, event);
@@ -83,42 +59,29 @@ impl Builder<'_> {
         }
     }
 
-    pub(super) fn add_harm(&mut self, incidents: &[Arc<IncidentView>]) {
+    /// Marks the bands that lose an update, or that never agree.
+    pub(super) fn add_losses(&mut self, harms: &[Harm<'_>]) {
         let last = self.scope.last;
-        for incident in incidents.iter().filter(|incident| incident.event <= last) {
-            let event = self.run.event(incident.event);
-            let mark = Sign::Harm.mark(harm(incident));
-            let mut operations = self.scope.operations.iter();
-            let request = operations.position(|operation| Some(operation.id) == incident.operation);
-            match (incident.kind, request) {
-                (IncidentKind::Divergence, _) => self.add_disagreement(when(event)),
-                (IncidentKind::SplitBrain, _) | (_, None) => {
-                    let lane = self.lanes_of(event.node).next();
-                    let is_about_story = request.is_some() || incident.operation.is_none();
-                    if let Some(lane) = lane
-                        .filter(|_| is_about_story && incident.kind != IncidentKind::MissedBound)
-                    {
-                        self.add_remark(lane, when(event), mark);
-                    }
+        for harm in harms.iter().filter(|harm| harm.when.event <= last) {
+            let is_drawn = |update: &&Operation| {
+                self.scope
+                    .operations
+                    .iter()
+                    .any(|drawn| drawn.id == update.id)
+            };
+            match (harm.kind, harm.operation.filter(is_drawn)) {
+                (IncidentKind::Divergence, _) => self.add_disagreement(harm.when),
+                (IncidentKind::LostWrite, Some(update)) => self.mark_removal(update, "lost"),
+                (IncidentKind::UndoneDelete, Some(update)) => {
+                    self.mark_removal(update, "comes back")
                 }
-                (kind, Some(index)) => {
-                    let request = &mut self.view.requests[index];
-                    request
-                        .verdict
-                        .get_or_insert((when(event).max(request.ended), mark));
-                    match kind {
-                        IncidentKind::LostWrite => self.mark_removal(index, "lost"),
-                        IncidentKind::UndoneDelete => self.mark_removal(index, "comes back"),
-                        _ => {}
-                    }
-                }
+                _ => {}
             }
         }
     }
 
     /// Marks the change at which the last copy of an update disappeared.
-    fn mark_removal(&mut self, request: usize, words: &str) {
-        let update = self.scope.operations[request];
+    fn mark_removal(&mut self, update: &Operation, words: &str) {
         let (key, mut last) = (stored_key(update), None);
         for (lane, band) in self
             .bands
@@ -135,7 +98,7 @@ impl Builder<'_> {
             }
         }
         if let Some((when, lane)) = last {
-            self.add_remark(lane, when, Sign::Harm.mark(words));
+            add_remark(&mut self.view, lane, when, Sign::Harm.mark(words));
         }
     }
 
@@ -162,20 +125,19 @@ impl Builder<'_> {
         }
         self.view.disagreement = candidates.into_iter().min_by_key(|pair| pair.when);
     }
+}
 
-    /// Adds a remark, unless it has been made often enough. Returns whether it was added.
-    fn add_remark(&mut self, lane: usize, when: When, mark: Mark) -> bool {
-        let previous = self.view.remarks.iter().rfind(|remark| remark.lane == lane);
-        let repeats = self
-            .view
-            .remarks
-            .iter()
-            .filter(|remark| remark.mark == mark)
-            .count();
-        let is_new = previous.is_none_or(|remark| remark.mark != mark) && repeats < REPEATS_MAX;
-        if is_new {
-            self.view.remarks.push(Remark { lane, when, mark });
-        }
-        is_new
+/// Adds a remark, unless it has been made often enough. Returns whether it was added.
+pub(super) fn add_remark(view: &mut ValuesView, lane: usize, when: When, mark: Mark) -> bool {
+    let previous = view.remarks.iter().rfind(|remark| remark.lane == lane);
+    let repeats = view
+        .remarks
+        .iter()
+        .filter(|remark| remark.mark == mark)
+        .count();
+    let is_new = previous.is_none_or(|remark| remark.mark != mark) && repeats < REPEATS_MAX;
+    if is_new {
+        view.remarks.push(Remark { lane, when, mark });
     }
+    is_new
 }

@@ -5,15 +5,18 @@
 //!   incidents, script ──► scope      the keys and the operations of the story
 //!   a replay ───────────► bands      what each replica really held, after each of its events
 //!   the causal graph ───► lines      which message brought a value, and what each read sampled
-//!   faults, terms, notes ► marks     roles, faults, protections and harm
+//!   notes ──────────────► marks      protections, and the effects of harm on the bands
+//!   the timeline ───────► overlay    faults, terms and harm
 //! ```
+//!
+//! A family may supply its own lanes, values and marks instead. It gets the same overlay.
 //!
 //! Nothing is recorded for the picture while a run proceeds, so sweeps pay nothing for it.
 
 mod bands;
 mod lines;
 mod marks;
-mod periods;
+mod overlay;
 mod scope;
 
 use seedbed_base::inspect::StoredValue;
@@ -28,6 +31,7 @@ use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{Change, Datum, Lane, Palette, Request, ValuesView, When};
 
 use self::bands::Band;
+use self::overlay::Overlay;
 use self::scope::Scope;
 use super::core::Core;
 use super::evidence::{Recording, missed_update};
@@ -59,7 +63,12 @@ pub(super) fn view(
     let anomaly = sections::anomaly::find(plan, core, &mut ViewCache::default());
     let mut context = sections::run_context(plan, &core.lifecycle.history);
     context.anomaly = anomaly.as_ref();
-    if let Some(own) = core.cluster.recorded_values(context, story) {
+    let timeline = session.timeline();
+    let harms = timeline.harms(story.incidents);
+    if let Some(mut own) = core.cluster.recorded_values(context, story) {
+        let mut overlay = Overlay::new(&timeline, &mut own, None);
+        overlay.add_faults();
+        overlay.add_unmarked_harm(&harms);
         return Some(own);
     }
     let run =
@@ -85,9 +94,13 @@ pub(super) fn view(
     builder.add_bands();
     builder.add_requests();
     builder.add_lines();
-    builder.add_periods();
     builder.add_notes();
-    builder.add_harm(story.incidents);
+    builder.add_losses(&harms);
+    let mut overlay = Overlay::new(&timeline, &mut builder.view, Some(builder.scope.last));
+    overlay.add_terms();
+    overlay.add_chain_ends(&builder.bands);
+    overlay.add_faults();
+    overlay.add_harm(&harms);
     builder.view.trim_common_words();
     Some(builder.view)
 }
@@ -136,6 +149,7 @@ impl Builder<'_> {
                 key: (self.scope.keys.len() > 1).then(|| band.key.clone()),
                 node: Some(band.node),
                 is_band: true,
+                is_group: false,
             });
             changes.extend(
                 band.states
@@ -267,6 +281,7 @@ impl Builder<'_> {
                 key: None,
                 node: Some(node),
                 is_band: false,
+                is_group: false,
             });
             self.view.lanes.len() - 1
         })

@@ -17,8 +17,8 @@
 //!
 //! # How a picture is made
 //!
-//! [`choose`] selects the time window. `scene` gathers the facts in that window from the session,
-//! and `causes` uses the causal graph to attribute events to operations. `picture` draws each item
+//! [`choose`] selects the time window. `scene` selects the facts in that window from the run's
+//! [`Timeline`](seedbed_session::timeline::Timeline). `picture` draws each item
 //! at its position (`places`, on the time axis from `scale`), as far as space allows (`thin`). The
 //! result is a [`Picture`], which stores shapes as data (`canvas`) and takes their appearance from
 //! a single list (`style`). `page` writes the picture as SVG, and the program renders it as PNG.
@@ -42,7 +42,6 @@
 //! Real tracing tools stack the spans of processes and have to guess how their clocks relate. The
 //! simulator has a single clock, so the arrows are exact.
 
-mod causes;
 mod differences;
 mod scene;
 mod story;

@@ -5,18 +5,50 @@ use std::sync::Arc;
 use seedbed_checkers::history::{Completion, Operation};
 use seedbed_model::trace::What;
 use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
+use seedbed_session::timeline::{Cause, Timeline};
 use seedbed_session::{NodeLabels, Session};
-use seedbed_sim::{EventId, Fault, Instant, NodeId};
+use seedbed_sim::{EventId, Instant, NodeId};
 use seedbed_text::layout::excerpt;
 use seedbed_view::draw::scene::{
-    Annotations, Bar, Down, End, FaultSpan, Lane, Message, Note, Reign, Scene, Wait, Work,
+    Annotations, Bar, Down, End, FaultSpan, Lane, Message, Note, Part, Reign, Scene, Wait, Work,
 };
+use seedbed_view::view::values::PeriodKind;
 use seedbed_view::view::{AnomalyView, NodeView, View, Window};
-
-use super::causes::Causes;
 
 /// The maximum number of lanes that fit in a picture.
 pub(crate) const LANES_MAX: usize = 24;
+
+/// The part of a timeline that proves a violation.
+#[derive(Default)]
+struct Witness {
+    /// The numbers of the proof's operations, and of the writes whose values they read.
+    operations: SortedSet<u32>,
+    /// The events on the paths from the invocations of the proof's operations to their replies.
+    paths: SortedSet<EventId>,
+}
+
+impl Witness {
+    fn of(timeline: &Timeline<'_>, proof: &AnomalyView) -> Self {
+        let mut witness = Self::default();
+        for operation in timeline.witness(proof) {
+            witness.operations.insert(operation.id.0);
+            if proof.operations.contains(&operation.id) {
+                witness.paths.extend(timeline.reply_path(operation));
+            }
+        }
+        witness
+    }
+
+    /// Returns how a message of an operation relates to the violation.
+    fn part(&self, operation: Option<u32>, send: EventId) -> Part {
+        match operation {
+            _ if self.paths.contains(&send) => Part::Witness,
+            Some(operation) if self.operations.contains(&operation) => Part::SetOff,
+            Some(_) => Part::Other,
+            None => Part::Background,
+        }
+    }
+}
 
 /// Collects the facts of a run between two instants. `focus` is the violation to explain.
 pub(super) fn gather(
@@ -25,7 +57,7 @@ pub(super) fn gather(
     focus: Option<Arc<AnomalyView>>,
 ) -> Scene {
     let view = session.view(Window::plain(from, to));
-    let operations = session.operations();
+    let timeline = session.timeline();
     let findings = session.findings();
     let labels = Arc::new(session.labels());
     let within = |at: Instant| from <= at && at <= to;
@@ -56,15 +88,19 @@ pub(super) fn gather(
             && view.nodes.iter().filter(|it| it.is_replica).count() > 1
             && focus
                 .as_ref()
-                .is_some_and(|it| names_a_replica(it, &operations, &labels)),
+                .is_some_and(|it| names_a_replica(it, &timeline, &labels)),
         operations: Vec::new(),
         faults: Vec::new(),
         others: others.map(|f| (f.at, f.guarantee.to_string())).collect(),
         guarantee: (focus.as_ref()).map_or_else(String::new, |it| it.guarantee.to_string()),
         focus,
     };
-    let causes = Causes::new(session, &operations, scene.focus.as_deref());
-    choose_lanes(&mut scene, session, &view, &operations, &causes);
+    let witness = scene
+        .focus
+        .as_ref()
+        .map(|proof| Witness::of(&timeline, proof));
+    let witness = witness.unwrap_or_default();
+    choose_lanes(&mut scene, session, &view, &timeline);
     let annotations = session.annotations();
     if let Some(hub) = annotations.as_ref().and_then(|it| it.hub) {
         centre(&mut scene.lanes, hub);
@@ -75,13 +111,13 @@ pub(super) fn gather(
         .enumerate()
         .map(|(index, lane)| (lane.node, index))
         .collect();
-    add_events(&mut scene, session, &view, &lane_of, &causes);
+    add_events(&mut scene, session, &lane_of);
+    add_messages(&mut scene, session, &timeline, &lane_of, &witness);
     let replicas = session.names_replicas().then_some(&*labels);
-    add_operations(&mut scene, &operations, replicas, &lane_of, &causes);
-    add_faults(&mut scene, &view, &lane_of);
-    add_reigns(&mut scene, &view, &lane_of);
+    add_operations(&mut scene, &timeline, replicas, &lane_of);
+    add_periods(&mut scene, &timeline, &lane_of);
     if let Some(annotations) = annotations {
-        annotate(&mut scene, annotations, &lane_of, &causes, view.now);
+        annotate(&mut scene, annotations, &lane_of, &witness, view.now);
     } else if scene.reigns.is_empty() {
         show_roles_in_window(&mut scene, session);
     }
@@ -107,24 +143,18 @@ fn show_roles_in_window(scene: &mut Scene, session: &Session) {
 }
 
 /// Returns whether a proof mentions a replica that answered one of its operations.
-fn names_a_replica(proof: &AnomalyView, operations: &[Operation], labels: &NodeLabels) -> bool {
+fn names_a_replica(proof: &AnomalyView, timeline: &Timeline<'_>, labels: &NodeLabels) -> bool {
     let mut lines = proof.operations.iter().zip(&proof.story);
     lines.any(|(id, line)| {
         labels
-            .answered_by(&operations[id.index()])
+            .answered_by(timeline.history.operation(*id))
             .is_some_and(|replica| line.contains(replica))
     })
 }
 
 /// Chooses the lanes, with services and clients first and then replicas, each in the scenario's
 /// order. If there are too many nodes, those least relevant to the window are dropped.
-fn choose_lanes(
-    scene: &mut Scene,
-    session: &Session,
-    view: &View,
-    operations: &[Operation],
-    causes: &Causes,
-) {
+fn choose_lanes(scene: &mut Scene, session: &Session, view: &View, timeline: &Timeline<'_>) {
     let mut busy: SortedMap<NodeId, u64> = SortedMap::new();
     for event in session.events() {
         let is_first_boot = matches!(event.what, What::Boot { life: 0, .. });
@@ -134,7 +164,7 @@ fn choose_lanes(
     }
     let witnesses = scene.focus.iter().flat_map(|focus| &focus.operations);
     let in_story: SortedSet<NodeId> = witnesses
-        .filter_map(|id| causes.client(&operations[id.index()]))
+        .map(|id| timeline.client(timeline.history.operation(*id)))
         .collect();
     let rank = |node: &NodeView| {
         let busy = busy.get(&node.id).copied().unwrap_or(0);
@@ -173,138 +203,79 @@ fn centre(lanes: &mut Vec<Lane>, replica: NodeId) {
     }
 }
 
-fn add_events(
+/// Adds the handlers and the notes.
+fn add_events(scene: &mut Scene, session: &Session, lane_of: &SortedMap<NodeId, usize>) {
+    let end = scene.to;
+    for event in session.events().take_while(|event| event.at <= end) {
+        let Some(&lane) = lane_of.get(&event.node) else {
+            continue;
+        };
+        let (from, to) = (event.at, event.at + event.took().unwrap_or_default());
+        if !scene.shows(from, to) {
+            continue;
+        }
+        if to > from {
+            scene.work.push(Work { lane, from, to });
+        } else if event.what == What::Note
+            && let Some(words) = session.event_line(event.event)
+        {
+            let name = format!("{}: ", scene.label(lane, event.at));
+            let text = words.text.strip_prefix(&name).unwrap_or(&words.text);
+            let (at, text) = (event.at, text.to_owned());
+            scene.notes.push(Note { lane, at, text });
+        }
+    }
+}
+
+fn add_messages(
     scene: &mut Scene,
     session: &Session,
-    view: &View,
+    timeline: &Timeline<'_>,
     lane_of: &SortedMap<NodeId, usize>,
-    causes: &Causes,
+    witness: &Witness,
 ) {
-    let mut sends: SortedMap<EventId, (NodeId, NodeId, Instant, &'static str)> = SortedMap::new();
-    // A duplicated message can be delivered or lost more than once.
-    let mut ended: SortedSet<EventId> = SortedSet::new();
-    let mut down: SortedMap<NodeId, Instant> = SortedMap::new();
-    for event in session.events() {
-        if event.at > scene.to && sends.len() == ended.len() && down.is_empty() {
-            break;
-        }
-        if let (Some(took), Some(&lane)) = (event.took(), lane_of.get(&event.node)) {
-            let (from, to) = (event.at, event.at + took);
-            if to > from && scene.shows(from, to) {
-                scene.work.push(Work { lane, from, to });
-            }
-        }
-        match event.what {
-            What::Send { to, leaves_at } if leaves_at <= scene.to => {
-                let send = (event.node, to, leaves_at, event.about);
-                sends.insert(event.event, send);
-            }
-            What::Deliver { arrived_at, .. } => {
-                if let Some(&send) = sends.get(&event.cause) {
-                    ended.insert(event.cause);
-                    let end = End::Arrived {
-                        handled_at: event.at,
-                    };
-                    add_message(scene, send, (arrived_at, end), event.cause, lane_of, causes);
-                }
-            }
-            What::Drop { reason, .. } => {
-                if let Some(&send) = sends.get(&event.cause) {
-                    ended.insert(event.cause);
-                    let end = (event.at, End::Lost(reason));
-                    add_message(scene, send, end, event.cause, lane_of, causes);
-                }
-            }
-            What::Crash { dies_at } | What::Halt { dies_at } => {
-                down.insert(event.node, dies_at);
-            }
-            What::Boot { .. } => {
-                if let Some(since) = down.remove(&event.node) {
-                    add_down(scene, event.node, since, event.at, lane_of);
-                }
-            }
-            What::Note if scene.shows(event.at, event.at) => {
-                if let Some(&lane) = lane_of.get(&event.node)
-                    && let Some(words) = session.event_line(event.event)
-                {
-                    let name = format!("{}: ", scene.label(lane, event.at));
-                    let text = words.text.strip_prefix(&name).unwrap_or(&words.text);
-                    let (at, text) = (event.at, text.to_owned());
-                    scene.notes.push(Note { lane, at, text });
-                }
-            }
-            _ => {}
-        }
-    }
-    sends.retain(|event, _| !ended.contains(event));
-    for (event, send) in sends {
-        let end = (view.now, End::OnItsWay);
-        add_message(scene, send, end, event, lane_of, causes);
-    }
-    for (node, since) in down {
-        add_down(scene, node, since, view.now, lane_of);
-    }
-    scene.messages.order_by_key(|message| message.left_at);
-}
-
-fn add_message(
-    scene: &mut Scene,
-    (from, to, left_at, about): (NodeId, NodeId, Instant, &'static str),
-    (end_at, end): (Instant, End),
-    send: EventId,
-    lane_of: &SortedMap<NodeId, usize>,
-    causes: &Causes,
-) {
-    let handled_at = match end {
-        End::Arrived { handled_at } => handled_at,
-        End::Lost(_) | End::OnItsWay => end_at,
-    };
-    let (Some(&from), Some(&to)) = (lane_of.get(&from), lane_of.get(&to)) else {
-        return;
-    };
-    if from == to || !scene.shows(left_at, handled_at) {
-        return;
-    }
-    scene.messages.push(Message {
-        from,
-        to,
-        about,
-        label: None,
-        send,
-        left_at,
-        // A message that was lost before leaving its sender ends at its departure time.
-        end_at: end_at.max(left_at),
-        end,
-        part: causes.part(send),
-        operation: causes.operation(send),
-    });
-}
-
-fn add_down(
-    scene: &mut Scene,
-    node: NodeId,
-    from: Instant,
-    to: Instant,
-    lane_of: &SortedMap<NodeId, usize>,
-) {
-    if let Some(&lane) = lane_of.get(&node)
-        && scene.shows(from, to)
-    {
-        scene.down.push(Down { lane, from, to });
+    let mut messages = timeline.messages_until(scene.to);
+    messages.retain(|message| message.from != message.to && message.ends_at >= scene.from);
+    messages.order_by_key(|message| (message.left_at, message.end.is_none(), message.end));
+    for message in messages {
+        let (Some(&from), Some(&to)) = (lane_of.get(&message.from), lane_of.get(&message.to))
+        else {
+            continue;
+        };
+        let last = message.end.and_then(|end| session.evidence().event(end));
+        let handled_at = message.ends_at;
+        let (end_at, end) = match last.map(|event| event.what) {
+            Some(What::Deliver { arrived_at, .. }) => (arrived_at, End::Arrived { handled_at }),
+            Some(What::Drop { reason, .. }) => (message.ends_at, End::Lost(reason)),
+            _ => (timeline.now(), End::OnItsWay),
+        };
+        let operation = timeline
+            .operation_behind(message.send)
+            .map(|operation| operation.id.0);
+        scene.messages.push(Message {
+            from,
+            to,
+            about: message.kind,
+            label: None,
+            send: message.send,
+            left_at: message.left_at,
+            end_at: end_at.max(message.left_at),
+            end,
+            part: witness.part(operation, message.send),
+            operation,
+        });
     }
 }
 
 fn add_operations(
     scene: &mut Scene,
-    operations: &[Operation],
+    timeline: &Timeline<'_>,
     replicas: Option<&NodeLabels>,
     lane_of: &SortedMap<NodeId, usize>,
-    causes: &Causes,
 ) {
-    for operation in operations {
+    for operation in timeline.history.operations() {
         let to = operation.completed.as_ref().map(|completed| completed.at);
-        let client = causes.client(operation);
-        let Some(&lane) = client.and_then(|client| lane_of.get(&client)) else {
+        let Some(&lane) = lane_of.get(&timeline.client(operation)) else {
             continue;
         };
         let witnesses = scene.focus.as_ref().map(|focus| &focus.operations);
@@ -329,7 +300,7 @@ fn annotate(
     scene: &mut Scene,
     mut annotations: Annotations,
     lane_of: &SortedMap<NodeId, usize>,
-    causes: &Causes,
+    witness: &Witness,
     now: Instant,
 ) {
     for bar in &mut scene.operations {
@@ -346,7 +317,7 @@ fn annotate(
             // The causal graph attributes nothing that a replica's timer sends to an operation.
             message.part = message
                 .part
-                .min(causes.part_within(Some(operation.0), message.send));
+                .min(witness.part(Some(operation.0), message.send));
             message.operation = Some(operation.0);
         }
     }
@@ -386,71 +357,55 @@ fn annotate(
     }
 }
 
-fn add_reigns(scene: &mut Scene, view: &View, lane_of: &SortedMap<NodeId, usize>) {
-    for reign in &view.reigns {
-        let to = reign.to.unwrap_or(view.now);
-        if let Some(&lane) = lane_of.get(&reign.node)
-            && scene.shows(reign.from, to)
-        {
-            scene.reigns.push(Reign {
-                lane,
-                epoch: reign.epoch,
-                from: reign.from,
-                to,
-                deposed_at: reign.deposed_at,
-            });
-        }
-    }
-}
-
-fn add_faults(scene: &mut Scene, view: &View, lane_of: &SortedMap<NodeId, usize>) {
-    for entry in view.faults.iter().filter(|entry| entry.id.is_some()) {
-        let to = entry.to.filter(|_| !entry.active).unwrap_or(view.now);
-        let lanes = lanes_of(&entry.fault, lane_of);
-        // A crash that waits for a message or a note has no effect until the node goes down.
-        let is_triggered = matches!(
-            entry.fault,
-            Fault::CrashAfterSend { .. } | Fault::CrashAfterNote { .. }
-        );
-        let downs = scene
-            .down
+/// Adds the terms, the downtimes and the faults.
+fn add_periods(scene: &mut Scene, timeline: &Timeline<'_>, lane_of: &SortedMap<NodeId, usize>) {
+    for period in &timeline.periods {
+        let (from, to) = (period.from.at, period.to.map_or(timeline.now(), |to| to.at));
+        let lanes = period
+            .nodes
             .iter()
-            .filter(|it| is_triggered && lanes.contains(&it.lane));
-        let crash = downs
-            .map(|it| it.from)
-            .find(|it| (entry.from..to).contains(it));
-        let from = crash.unwrap_or(entry.from);
-        if !lanes.is_empty() && scene.shows(from, to) {
-            scene.faults.push(FaultSpan {
-                lanes,
-                group: entry.fault.about().group,
+            .filter_map(|node| lane_of.get(node).copied());
+        let mut lanes = Vec::from_iter(lanes);
+        lanes.order();
+        let Some(&lane) = lanes.first().filter(|_| scene.shows(from, to)) else {
+            continue;
+        };
+        match (period.kind, &period.cause) {
+            (PeriodKind::Leads, &Cause::Term { epoch }) => scene.reigns.push(Reign {
+                lane,
+                epoch,
                 from,
                 to,
-                what: match entry.fault {
-                    Fault::CrashAfterSend {
-                        node,
-                        message: Some(kind),
-                        number,
-                    } if crash.is_some() => format!(
-                        "{} crashes just after sending its {} message number {number}",
-                        scene.labels.label(node, from),
-                        kind.0
-                    ),
-                    _ => entry.what.clone(),
-                },
-            });
+                deposed_at: None,
+            }),
+            (PeriodKind::Deposed, &Cause::Term { epoch }) => {
+                let is_own = |reign: &&mut Reign| (reign.lane, reign.epoch) == (lane, epoch);
+                if let Some(reign) = scene.reigns.iter_mut().rfind(is_own) {
+                    reign.deposed_at = Some(from);
+                }
+            }
+            (PeriodKind::Down, _) => {
+                scene
+                    .down
+                    .extend(lanes.iter().map(|&lane| Down { lane, from, to }))
+            }
+            _ => {}
+        }
+        let (Some(fault), Some(what)) = (period.fault(), timeline.fault_name(period)) else {
+            continue;
+        };
+        // The nodes of a site that fails have a period each, but share its fault.
+        match scene.faults.last_mut() {
+            Some(last) if last.from == from && last.what == what => last.lanes.append(&mut lanes),
+            _ => scene.faults.push(FaultSpan {
+                lanes,
+                group: fault.about().group,
+                from,
+                to,
+                what,
+            }),
         }
     }
-}
-
-/// Returns the lanes of the nodes that a fault involves, from top to bottom.
-fn lanes_of(fault: &Fault, lane_of: &SortedMap<NodeId, usize>) -> Vec<usize> {
-    let nodes = fault.nodes();
-    let lanes: SortedSet<usize> = nodes
-        .iter()
-        .filter_map(|node| lane_of.get(node).copied())
-        .collect();
-    lanes.into_iter().collect()
 }
 
 /// Describes an operation in a few words. A read names its replica if `replicas` is given.

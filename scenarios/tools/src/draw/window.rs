@@ -3,10 +3,9 @@
 use std::str::FromStr;
 use std::sync::Arc;
 
-use seedbed_model::trace::What;
 use seedbed_session::Session;
-use seedbed_sim::{EventId, Instant, Span};
-use seedbed_view::view::{AnomalyView, FaultView, Window};
+use seedbed_sim::{Instant, Span};
+use seedbed_view::view::{AnomalyView, Delivery, FaultView, Window};
 
 use super::Chosen;
 
@@ -177,12 +176,13 @@ fn begun_faults(session: &Session) -> Vec<FaultView> {
 /// Returns a window that covers the witness's operations with a small margin. It also covers any
 /// messages that they caused and that arrive soon afterwards.
 fn around_anomaly(session: &Session, finding: &Arc<AnomalyView>) -> Chosen {
-    let operations = session.operations();
-    let witness: Vec<_> = finding
-        .operations
-        .iter()
-        .map(|id| &operations[id.index()])
-        .collect();
+    let timeline = session.timeline();
+    let witness = Vec::from_iter(
+        finding
+            .operations
+            .iter()
+            .map(|id| timeline.history.operation(*id)),
+    );
     let begin = witness.iter().map(|operation| operation.invoked_at).min();
     let begin = begin.unwrap_or(finding.at);
     let ends = witness
@@ -192,11 +192,18 @@ fn around_anomaly(session: &Session, finding: &Arc<AnomalyView>) -> Chosen {
     let end = ends.max().unwrap_or(finding.at).max(begin);
     let hull = end.since(begin).as_nanos().max(1_000);
     let reach = end + Span::from_nanos(hull / 5 * 3);
-    let invoked: Vec<EventId> = witness
+    let mut late = timeline.messages_until(reach);
+    late.retain(|message| {
+        let operation = || timeline.operation_behind(message.send);
+        message.delivery == Delivery::Delivered
+            && (end..=reach).contains(&message.ends_at)
+            && operation().is_some_and(|operation| finding.operations.contains(&operation.id))
+    });
+    let end = late
         .iter()
-        .map(|operation| operation.invoked_by)
-        .collect();
-    let end = last_arrival(session, &invoked, (end, reach)).unwrap_or(end);
+        .map(|message| message.ends_at)
+        .max()
+        .unwrap_or(end);
     with_margins(session, (begin, end), Some(Arc::clone(finding)))
 }
 
@@ -214,30 +221,6 @@ fn around_annotations(session: &Session) -> Option<Chosen> {
         (operations.first()?.invoked_at, end),
         None,
     ))
-}
-
-/// Returns the latest time between `after` and `reach` at which a message caused by one of the
-/// `invoked` events arrives.
-fn last_arrival(
-    session: &Session,
-    invoked: &[EventId],
-    (after, reach): (Instant, Instant),
-) -> Option<Instant> {
-    let mut belongs = vec![false];
-    let mut last = None;
-    for event in session.events() {
-        let starts = invoked.contains(&event.event);
-        let is_timer = matches!(event.what, What::Timer { .. });
-        let belongs_here = starts || (!is_timer && belongs[event.cause.0 as usize]);
-        belongs.push(belongs_here);
-        if event.at > reach {
-            break;
-        }
-        if belongs_here && event.at > after && matches!(event.what, What::Deliver { .. }) {
-            last = Some(event.at);
-        }
-    }
-    last
 }
 
 /// Returns a window that covers a fault from start to end, and a short time afterwards.

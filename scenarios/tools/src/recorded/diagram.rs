@@ -4,9 +4,10 @@ use std::ops::RangeInclusive;
 
 use seedbed_ordered::SortedSet;
 use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_view::view::values::PeriodKind;
 use seedbed_view::view::{
-    ArrowView, AxisPoint, BandKind, BandView, Delivery, DiagramView, Emphasis, MessageKind,
-    NodeRole, NodeState, NodeView, OperationBarView, OperationState, TimeAxis,
+    ArrowView, AxisPoint, BandView, Delivery, DiagramView, Emphasis, MessageKind, NodeRole,
+    NodeState, NodeView, OperationBarView, OperationState, TimeAxis,
 };
 
 use super::{Event, Message, RecordedRun};
@@ -125,9 +126,9 @@ impl RecordedRun {
                 .filter(|it| overlaps(it.from, it.to))
                 .map(|period| BandView {
                     kind: if period.fault.is_some() {
-                        BandKind::Fault
+                        PeriodKind::Fault
                     } else {
-                        BandKind::Down
+                        PeriodKind::Down
                     },
                     nodes: period.nodes.clone(),
                     from: period.from,

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
+use super::values::PeriodKind;
 use super::{AnomalyView, LogLine, OperationState, PoolView};
 
 /// The parameters of a space-time diagram.
@@ -196,7 +197,7 @@ pub struct OperationBarView {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BandView {
     /// The kind of condition.
-    pub kind: BandKind,
+    pub kind: PeriodKind,
     /// The affected nodes that have a lane.
     pub nodes: Vec<NodeId>,
     /// The time at which the condition began.
@@ -205,21 +206,6 @@ pub struct BandView {
     pub to: Instant,
     /// A short label, such as `cut a ⇄ b`.
     pub label: String,
-}
-
-/// The condition that a [`BandView`] shows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum BandKind {
-    /// A fault other than a crash or a pause.
-    Fault,
-    /// The node is the leader of a cluster whose leader can change.
-    Leading,
-    /// The node acts as leader although a later epoch has a different leader.
-    Deposed,
-    /// The node is paused.
-    Paused,
-    /// The node is down.
-    Down,
 }
 
 /// An event with its causes and effects.

@@ -41,8 +41,8 @@ pub use cluster::{ClusterShape, ClusterView, Flow, LinkView, MemberView, PoolVie
 pub use columns::{Cell, Columns};
 pub use comparison::{ComparisonView, DifferenceView, PairView, Trend};
 pub use diagram::{
-    ArrowView, AxisPoint, BandKind, BandView, CausalityView, Delivery, DiagramQuery, DiagramView,
-    Emphasis, MessageKind, OperationBarView, TimeAxis,
+    ArrowView, AxisPoint, BandView, CausalityView, Delivery, DiagramQuery, DiagramView, Emphasis,
+    MessageKind, OperationBarView, TimeAxis,
 };
 pub use distribution::{Distribution, DistributionView, PERCENTILES};
 pub use incidents::{ExplanationView, IncidentKind, IncidentView, StatementView};

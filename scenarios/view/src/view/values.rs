@@ -151,6 +151,8 @@ pub struct Lane {
     pub node: Option<NodeId>,
     /// Whether the lane holds values. Otherwise it is an actor, which makes requests.
     pub is_band: bool,
+    /// Whether the lane stands for the whole replicated group whose address is `node`.
+    pub is_group: bool,
 }
 
 /// A value, or the content of a message.
@@ -267,21 +269,21 @@ pub struct Period {
     pub words: String,
 }
 
-/// The look of a [`Period`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The condition of a node during a period. A later kind covers an earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PeriodKind {
+    /// Something that is held on purpose, such as a lock, a lease or a snapshot. It is a dotted line.
+    Held,
+    /// A fault that leaves the node running, such as a cut or a wrong clock. It is a dashed line.
+    Fault,
     /// The node leads. It has a star.
     Leads,
     /// The node acts as the leader after it was replaced.
     Deposed,
-    /// The node has crashed, so its band is greyed out.
-    Down,
     /// The node is paused, so its band is shaded.
     Paused,
-    /// Any other fault, such as a cut or a wrong clock. It is a dashed line.
-    Fault,
-    /// Something that is held on purpose, such as a lock, a lease or a snapshot. It is a dotted line.
-    Held,
+    /// The node has crashed, so its band is greyed out.
+    Down,
 }
 
 /// A mark at one point of a lane.

@@ -6,6 +6,7 @@ mod cures;
 mod driven;
 mod engines;
 mod evidence;
+mod faults;
 mod incident;
 mod leaders;
 mod lesson;

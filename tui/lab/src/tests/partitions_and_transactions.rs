@@ -80,6 +80,6 @@ fn a_read_that_a_commit_wakes_is_not_dirty() {
 fn a_crashed_coordinator_leaves_a_row_locked() {
     answer("ddia/9-10", SMALL)
         .shows("votes yes, locked")
-        .shows("crashed")
+        .shows("× down")
         .shows("lock timeout");
 }

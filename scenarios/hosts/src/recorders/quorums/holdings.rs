@@ -5,7 +5,8 @@ use seedbed_base::inspect::{Inspect, StoredValue};
 use seedbed_base::kv::Content;
 use seedbed_leaderless::{Config, Note};
 use seedbed_model::families::words::{self, VALUE_CHARS_MAX};
-use seedbed_sim::{Fault, Instant, NodeId, Span};
+use seedbed_model::fault_words::{aftermath, label, stops_nodes};
+use seedbed_sim::{Instant, NodeId};
 use seedbed_view::view::drawings::quorums::Replica;
 use seedbed_view::view::marks::{Mark, Sign};
 
@@ -151,19 +152,13 @@ impl Scene<'_> {
             let lasts = timed.until.is_none_or(|end| Instant::ZERO + end > now);
             let own = timed.faults.iter().find(|fault| fault.nodes() == [node]);
             let words = match own.filter(|_| (since..=now).contains(&at)) {
-                Some(Fault::Replace { .. }) if lasts || !is_down => "lost its disk".to_owned(),
-                _ if is_down => continue,
-                Some(Fault::Crash { .. }) => "crashed, and is back".to_owned(),
-                Some(Fault::Pause { .. }) if lasts => "paused".to_owned(),
-                Some(Fault::Slow { factor, .. }) if lasts => format!("{factor} times as slow"),
-                Some(Fault::ClockOffset { nanos, .. }) if lasts => {
-                    let offset = words::delay(Span::from_nanos(nanos.unsigned_abs()));
-                    let side = if *nanos < 0 { "behind" } else { "ahead" };
-                    format!("clock {offset} {side}")
-                }
-                _ => continue,
+                Some(fault) if lasts && is_down == stops_nodes(fault) => Some(label(fault, "")),
+                Some(fault) if !is_down => aftermath(fault),
+                _ => None,
             };
-            (since, latest) = (at, Some(Sign::Trouble.mark(words)));
+            if let Some(words) = words {
+                (since, latest) = (at, Some(Sign::Trouble.mark(words)));
+            }
         }
         latest.or(is_down.then(|| Sign::Trouble.mark("down")))
     }

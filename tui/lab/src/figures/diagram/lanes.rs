@@ -1,7 +1,8 @@
 //! Draws the names, roles, bands and operations on and beside the lanes.
 
 use seedbed_sim::NodeId;
-use seedbed_view::view::{BandKind, BandView, Emphasis, OperationBarView};
+use seedbed_view::view::values::PeriodKind;
+use seedbed_view::view::{BandView, Emphasis, OperationBarView};
 
 use super::Plot;
 use crate::figures::Hit;
@@ -44,13 +45,13 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>, selected: NodeId) {
 }
 
 /// Returns a band's first glyph, its fill glyph and its tint.
-fn band_style(kind: BandKind) -> (&'static str, &'static str, Tint) {
+fn band_style(kind: PeriodKind) -> (&'static str, &'static str, Tint) {
     match kind {
-        BandKind::Fault => ("~", "~", Tint::Doubtful),
-        BandKind::Leading => ("★", "═", Tint::Good),
-        BandKind::Deposed => ("!", "═", Tint::Bad),
-        BandKind::Paused => ("○", "·", Tint::Doubtful),
-        BandKind::Down => ("×", "░", Tint::Bad),
+        PeriodKind::Fault | PeriodKind::Held => ("~", "~", Tint::Doubtful),
+        PeriodKind::Leads => ("★", "═", Tint::Good),
+        PeriodKind::Deposed => ("!", "═", Tint::Bad),
+        PeriodKind::Paused => ("○", "·", Tint::Doubtful),
+        PeriodKind::Down => ("×", "░", Tint::Bad),
     }
 }
 
@@ -60,7 +61,7 @@ fn draw_band(canvas: &mut Canvas<'_>, plot: &Plot<'_>, band: &BandView) {
     for row in band.nodes.iter().filter_map(|it| plot.row(*it)) {
         for x in from..=to {
             canvas.rule(point(x, row), fill, tint);
-            if band.kind == BandKind::Fault {
+            if band.kind == PeriodKind::Fault {
                 canvas.shade(point(x, row));
             }
         }
@@ -84,7 +85,7 @@ pub(super) fn label_bands(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
             .label
             .split(' ')
             .next()
-            .filter(|_| band.kind == BandKind::Fault);
+            .filter(|_| band.kind == PeriodKind::Fault);
         for label in [&*band.label].into_iter().chain(kind) {
             let last = (to - width(label)).max(from + 2);
             let mut rows = lanes.clone();

@@ -220,6 +220,9 @@ impl Assignment<'_> {
             Event::Change(index) => {
                 self.columns.changes[index] = self.change(view.changes[index].lane, when);
             }
+            Event::PeriodBegins(index) if self.is_setting(index) => {
+                self.columns.periods[index].from = 0
+            }
             Event::PeriodBegins(index) => {
                 let period = &view.periods[index];
                 // A crash greys out the band, so it must not hide the value that came just before.
@@ -239,6 +242,16 @@ impl Assignment<'_> {
                 self.columns.remarks[index] = self.beside(view.remarks[index].lane, when, false);
             }
         }
+    }
+
+    /// Returns whether a period begins before the first column and lasts into the first request. It
+    /// then starts at the left edge, although it appears only at its time.
+    fn is_setting(&self, index: usize) -> bool {
+        let first = self.view.requests.iter().map(|request| request.begun).min();
+        self.columns.times.len() == 1
+            && self.view.periods[index]
+                .to
+                .is_none_or(|to| Some(to) > first)
     }
 
     fn ending(&mut self, index: usize) -> usize {

@@ -11,7 +11,7 @@
 
 use seedbed_ordered::SortSlice;
 use seedbed_view::view::marks::Sign;
-use seedbed_view::view::values::{Landing, Line, PeriodKind, ValuesView};
+use seedbed_view::view::values::{Landing, Line, ValuesView};
 
 use super::columns::{BEYOND, Columns, Extent};
 use super::labels::{is_on_band, needs_label};
@@ -132,10 +132,10 @@ fn order(view: &ValuesView, columns: &Columns) -> Vec<usize> {
     for actor in all.filter(|lane| !view.lanes[*lane].is_band) {
         let mut requests = view.requests.iter().zip(&columns.requests);
         let mut lines = view.lines.iter().zip(&columns.lines);
-        let mut periods = view.periods.iter();
+        let mut periods = view.periods.iter().zip(&columns.periods);
         if !requests.any(|(request, extent)| request.lane == actor && columns.overlaps(*extent))
             && !lines.any(|(line, extent)| line.to == actor && columns.shows(extent.to))
-            && !periods.any(|period| period.lane == actor && period.kind == PeriodKind::Down)
+            && !periods.any(|(period, extent)| period.lane == actor && columns.overlaps(*extent))
         {
             continue;
         }

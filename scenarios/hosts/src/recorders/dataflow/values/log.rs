@@ -8,7 +8,7 @@ use seedbed_encoding::text::notation;
 use seedbed_model::cluster::recorder::{Observed, Step};
 use seedbed_services::{Activity, Message, Node, Note, Place, Target, Version};
 use seedbed_sim::{EventId, NodeId, NodeState, RequestId};
-use seedbed_view::view::values::{PeriodKind, When};
+use seedbed_view::view::values::When;
 
 use super::super::messages::version_of;
 use super::super::{State, settings, versions};
@@ -22,7 +22,7 @@ const WATCHED_KEYS_MAX: usize = 8;
 #[derive(Clone, Default)]
 pub(in super::super) struct FlowLog {
     pub(super) entries: Vector<Entry>,
-    conditions: OrdMap<NodeId, PeriodKind>,
+    conditions: OrdMap<NodeId, Condition>,
     watched_keys: Vec<Bytes>,
     /// The last value that each replica was seen to have for a key.
     seen: OrdMap<(NodeId, Bytes), StoredValue>,
@@ -49,8 +49,16 @@ pub(super) enum What {
     Noted(Note),
     /// A replica of a store has another record for a key, or none.
     Holds(Bytes, Option<Value>),
-    /// The node has crashed, leads, and so on, or is back to normal.
-    Becomes(Option<PeriodKind>),
+    /// The node has a new condition, or is back to normal.
+    Becomes(Option<Condition>),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Condition {
+    /// The node has stopped, and so have its handlers.
+    Down,
+    /// The node leads the replicas of its store or broker.
+    Leads,
 }
 
 impl Entry {
@@ -153,24 +161,14 @@ impl FlowLog {
     }
 
     fn observe_condition(&mut self, node: NodeId, place: Place, state: &State<'_>) {
-        let faults = state.cluster.faults().iter().map(|active| &active.fault);
-        let mut cuts = faults.filter(|fault| {
-            fault
-                .nodes()
-                .iter()
-                .any(|to| fault.cuts(node, *to).is_some())
-        });
         let leads = || {
             let process = state.cluster.process(node);
             process.is_some_and(|process| process.status().role == Role::Leader)
         };
         let condition = match state.cluster.node_state(node) {
             _ if is_one_band(node, state) => None,
-            NodeState::Down => Some(PeriodKind::Down),
-            NodeState::Paused => Some(PeriodKind::Paused),
-            // A cut has two ends, and the picture writes it along the first.
-            _ if cuts.any(|fault| fault.nodes().first() == Some(&node)) => Some(PeriodKind::Fault),
-            _ if settings(state).is_replicated(place.part()) && leads() => Some(PeriodKind::Leads),
+            NodeState::Down => Some(Condition::Down),
+            _ if settings(state).is_replicated(place.part()) && leads() => Some(Condition::Leads),
             _ => None,
         };
         if self.conditions.get(&node).copied() != condition {

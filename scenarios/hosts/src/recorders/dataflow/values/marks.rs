@@ -1,4 +1,4 @@
-//! The faults, failures, protections and harm in a story.
+//! The leaders, failures, protections and harm in a story.
 
 use seedbed_checkers::checkers::dataflow::request_of;
 use seedbed_encoding::Format;
@@ -12,6 +12,7 @@ use seedbed_view::view::values::{
 use seedbed_view::view::{IncidentKind, IncidentView};
 
 use super::super::fields::Reading;
+use super::log::Condition;
 use super::story::{Story, node_of};
 
 impl Story<'_> {
@@ -116,34 +117,26 @@ impl Story<'_> {
         }
     }
 
-    pub(super) fn on_condition(&mut self, condition: Option<PeriodKind>) {
+    pub(super) fn on_condition(&mut self, condition: Option<Condition>) {
         let (node, from) = (self.now.node, self.now.when);
         for period in &mut self.view.periods {
             if self.view.lanes[period.lane].node == Some(node) {
                 period.to.get_or_insert(from);
             }
         }
-        let Some(kind) = condition else { return };
-        let words = match kind {
-            PeriodKind::Down => "down",
-            PeriodKind::Paused => "paused",
-            PeriodKind::Leads => "leads",
-            _ => "cut off",
-        };
-        if kind == PeriodKind::Down {
-            self.end_task(node, Some(""));
-        } else if kind == PeriodKind::Leads && self.first_lane(self.part(node)).is_some() {
-            self.band(node);
-        }
-        if let Some(lane) = self.lane_of(node) {
-            let (to, words) = (None, words.to_owned());
-            self.view.periods.push(Period {
-                lane,
-                from,
-                to,
-                kind,
-                words,
-            });
+        match condition {
+            Some(Condition::Down) => self.end_task(node, Some("")),
+            Some(Condition::Leads) if self.first_lane(self.part(node)).is_some() => {
+                let lane = self.band(node);
+                self.view.periods.push(Period {
+                    lane,
+                    from,
+                    to: None,
+                    kind: PeriodKind::Leads,
+                    words: "leads".to_owned(),
+                });
+            }
+            _ => {}
         }
     }
 

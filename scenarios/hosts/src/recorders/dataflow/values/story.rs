@@ -3,11 +3,9 @@
 use seedbed_checkers::checkers::dataflow::operation_of;
 use seedbed_model::families::client_version;
 use seedbed_services::{Message, Note, Operation, Place, Settings, Target};
-use seedbed_sim::{NodeId, RequestId};
+use seedbed_sim::{Instant, NodeId, RequestId};
 use seedbed_view::view::marks::Sign;
-use seedbed_view::view::values::{
-    Datum, Landing, Lane, Line, PeriodKind, Request, ValuesView, When,
-};
+use seedbed_view::view::values::{Datum, Landing, Lane, Line, Request, ValuesView, When};
 
 use super::bands::Bands;
 use super::log::{Entry, FlowLog, What, is_one_band};
@@ -142,7 +140,7 @@ impl<'a> Story<'a> {
         }
         view.remarks.retain(|remark| remark.when >= start);
         view.periods.retain_mut(|period| {
-            if period.from < start {
+            if period.from.at == Instant::ZERO {
                 period.from = When::START;
             }
             // Leadership matters only where it can change hands.
@@ -151,8 +149,7 @@ impl<'a> Story<'a> {
                 .iter()
                 .filter(|part| **part == parts[period.lane])
                 .count();
-            period.to.is_none_or(|to| to > start)
-                && (period.kind != PeriodKind::Leads || replicas > 1)
+            period.to.is_none_or(|to| to > start) && replicas > 1
         });
         Some(view)
     }
@@ -363,6 +360,7 @@ impl<'a> Story<'a> {
                     key: None,
                     node: Some(node),
                     is_band,
+                    is_group: group.is_some(),
                 });
                 lanes.len() - 1
             })

@@ -1,22 +1,22 @@
 //! Builds the values picture of a few transactions, with an actor for each client and a band for
 //! each row. A band shows the committed value. An uncommitted write is a period along it.
 //!
-//! This file chooses the lanes and adds the faults and the harm. `story/` follows the notes.
+//! This file chooses the lanes and names the harm. `story/` follows the notes.
 
 mod story;
 
 use bytes::Bytes;
 use seedbed_model::cluster::recorder::StoryScope;
 use seedbed_ordered::SortedSet;
-use seedbed_sim::{NodeId, Span};
+use seedbed_sim::NodeId;
 use seedbed_transactions::{Commit, Isolation, Keys, Note, Timestamps};
 use seedbed_view::view::marks::Sign;
-use seedbed_view::view::values::{Lane, Period, PeriodKind, ValuesView, When};
+use seedbed_view::view::values::{Lane, Period, PeriodKind, ValuesView};
 use seedbed_view::view::{IncidentKind, IncidentView};
 
 use self::story::Story;
 use super::log::Log;
-use super::{Downtime, State, TransactionLogs, is_group, plain, words};
+use super::{State, TransactionLogs, is_group, plain, words};
 
 /// The number of transactions up to which a script is shown as a whole.
 const SCRIPTED_MAX: usize = 12;
@@ -73,12 +73,18 @@ pub(super) fn view(
     view.is_stepwise = true;
     view.title = title(&shown, state);
     for lane in 0..lanes.count() {
-        let node = lanes.node(lane, state);
         view.lanes.push(lanes.describe(lane, state));
-        view.periods.extend(clock(lane, node, state));
-        for down in logs.downtimes.iter().filter(|down| down.node == node) {
+        // The session draws the faults of single replicas, but does not know when a group has no leader.
+        let node = Some(lanes.node(lane, state)).filter(|_| view.lanes[lane].is_group);
+        for down in logs.downtimes.iter().filter(|down| Some(down.node) == node) {
             if down.from <= last && down.to.is_none_or(|to| first <= to) {
-                view.periods.push(crash(lane, down, &view, state));
+                view.periods.push(Period {
+                    lane,
+                    from: down.from,
+                    to: down.to,
+                    kind: PeriodKind::Down,
+                    words: "elects a leader".to_owned(),
+                });
             }
         }
     }
@@ -104,28 +110,6 @@ fn title(shown: &[&Log], state: &State<'_>) -> String {
         title += &format!(" · timestamp = clock + {error} of uncertainty{wait}");
     }
     title
-}
-
-/// Returns the period of a crash. It begins after the effects of the node's last handler.
-fn crash(lane: usize, down: &Downtime, view: &ValuesView, state: &State<'_>) -> Period {
-    let changes = view.changes.iter().filter(|change| change.lane == lane);
-    let lines = view.lines.iter().filter(|line| line.from == lane);
-    let effects = changes
-        .map(|change| change.when)
-        .chain(lines.map(|line| line.left));
-    let late = effects.filter(|when| down.to.is_none_or(|to| *when < to));
-    Period {
-        lane,
-        from: late.fold(down.from, When::max),
-        to: down.to,
-        kind: PeriodKind::Down,
-        words: if is_group(state) {
-            "elects a leader"
-        } else {
-            "crashed"
-        }
-        .to_owned(),
-    }
 }
 
 /// Returns all transactions of a short script, or else those of the incident, or else the first.
@@ -158,19 +142,6 @@ fn harm(incident: &IncidentView, state: &State<'_>) -> String {
         (IncidentKind::BrokenAtomicity, _) => "partly committed".to_owned(),
         _ => incident.title.clone(),
     }
-}
-
-/// Says how wrong a node's clock is.
-fn clock(lane: usize, node: NodeId, state: &State<'_>) -> Option<Period> {
-    let offset = state.scenario.clock(node).offset_nanos;
-    let error = words::delay(Span::from_nanos(offset.unsigned_abs()));
-    (offset != 0).then(|| Period {
-        lane,
-        from: When::START,
-        to: None,
-        kind: PeriodKind::Fault,
-        words: format!("clock {error} {}", if offset > 0 { "fast" } else { "slow" }),
-    })
 }
 
 impl Lanes {
@@ -216,9 +187,15 @@ impl Lanes {
                 wanted.is_empty().then(|| key.clone()),
             )
         });
+        // A transaction that a fault stops before its first statement has used no row.
+        let has_executed = |log: &Log| {
+            log.facts
+                .iter()
+                .any(|fact| matches!(fact.note, Note::Executed { .. }))
+        };
         let users = shown
             .iter()
-            .filter(|log| keys.iter().any(|key| log.uses(key)));
+            .filter(|log| keys.iter().any(|key| log.uses(key)) || !has_executed(log));
         let clients = SortedSet::from_iter(users.map(|log| log.client));
         Self {
             keys,
@@ -270,6 +247,7 @@ impl Lanes {
             key,
             node: Some(node),
             is_band: lane < self.band_count(),
+            is_group: lane < self.band_count() && is_group(state),
         }
     }
 }

@@ -109,6 +109,7 @@ impl Story<'_> {
                     | Cause::Wounded
                     | Cause::Died,
                 ) if own.locks.is_empty() => "tries to write",
+                _ if own.latest.is_none() => "begins",
                 _ if own.locks.is_empty() => "continues",
                 _ => "tries to commit",
             };
