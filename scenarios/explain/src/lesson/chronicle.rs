@@ -39,9 +39,12 @@ pub fn chronicle(
         others.extend(longest_compaction(scenario, finished, &view));
     }
     others.extend(request_lanes(&history, view.now));
-    // A backlog is drawn in the unit in which the answer gives it.
+    // A backlog is drawn in bytes if the answer or a bound is about the size of the log.
     let mut figures = script.iter().flat_map(|script| &script.figures);
-    let unit = if figures.any(|group| group.measure == "lag-bytes") {
+    let mut bounds = scenario.bounds.iter();
+    let unit = if figures.any(|group| group.measure == "lag-bytes")
+        || bounds.any(|bound| bound.measure == "sent-bytes")
+    {
         Unit::Bytes
     } else {
         Unit::Count

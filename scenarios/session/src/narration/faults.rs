@@ -3,13 +3,18 @@
 use seedbed_model::fault_words::{sentence, shared_sentence};
 use seedbed_model::file::write::kind_in_files;
 use seedbed_report::StoryLine;
+use seedbed_sim::Instant;
 use seedbed_text::text;
 
 use crate::faults::FaultEntry;
 
 /// Returns a line for each fault that had an effect. Faults of the same kind that begin and end together
-/// share a line if possible.
-pub(super) fn lines(entries: &[FaultEntry], names: &[String]) -> Vec<StoryLine> {
+/// share a line if possible. A fault that lasts until `open_from` is told without its end.
+pub(super) fn lines(
+    entries: &[FaultEntry],
+    names: &[String],
+    open_from: Option<Instant>,
+) -> Vec<StoryLine> {
     let begun: Vec<&FaultEntry> = entries.iter().filter(|it| it.id.is_some()).collect();
     let key = |it: &FaultEntry| (it.from, it.triggered_at, it.to, it.active, it.by);
     let groups = begun.chunk_by(|one, next| {
@@ -19,6 +24,9 @@ pub(super) fn lines(entries: &[FaultEntry], names: &[String]) -> Vec<StoryLine> 
     for group in groups.filter(|group| group.iter().any(|it| !it.had_no_effect)) {
         let first = group[0];
         let until = match first.to.filter(|_| !first.active) {
+            to if open_from.is_some_and(|open| to.is_none_or(|to| to >= open)) => {
+                "from now on".into()
+            }
             Some(to) => text!("until {to}"),
             None => "until the end".into(),
         };

@@ -40,10 +40,15 @@ const SERIES_LINES_MAX: usize = 3;
 
 /// Returns the report of a finished run, with its story.
 pub(super) fn narrated_report(plan: &Plan, core: &Core) -> Report {
+    narrate(plan, core, None)
+}
+
+/// A fault that lasts until `open_from` is told without its end.
+fn narrate(plan: &Plan, core: &Core, open_from: Option<Instant>) -> Report {
     let mut report = report(plan, core, ProofDetail::Explained);
     let (history, end) = (&core.lifecycle.history, core.cluster.now());
     // Lines with equal times keep this order, in which causes precede their effects.
-    let mut story = faults::lines(&core.lifecycle.faults, &plan.names);
+    let mut story = faults::lines(&core.lifecycle.faults, &plan.names, open_from);
     story.extend(changes(plan, end));
     if !plan.scenario.steps.is_empty() {
         let is_scripted = |operation: &Operation| !is_generated(&plan.scenario, operation);

@@ -2,13 +2,13 @@
 
 use seedbed_checkers::history::{Operation, OperationId};
 use seedbed_ordered::{SortSlice, SortedSet};
-use seedbed_report::StoryLine;
-use seedbed_sim::{EventId, Span};
+use seedbed_report::{Report, StoryLine};
+use seedbed_sim::{EventId, Instant, Span};
 use seedbed_text::{Text, text};
 use seedbed_view::view::StopView;
 use seedbed_view::view::values::ValuesView;
 
-use super::{is_generated, narrated_report, operations};
+use super::{is_generated, narrate, operations};
 use crate::core::Core;
 use crate::plan::Plan;
 
@@ -17,7 +17,7 @@ const LONG_OPERATION: Span = Span::from_millis(10);
 
 /// Returns the main lines of the story.
 pub(crate) fn of_report(plan: &Plan, core: &Core) -> Vec<StopView> {
-    let report = narrated_report(plan, core);
+    let report = in_present_tense(plan, core);
     let lines = report.short_story().into_iter();
     let mut stops = Vec::from_iter(lines.map(|(line, caption)| stop(core, line, caption)));
     stops.order_by_key(|stop| (stop.event, stop.at));
@@ -39,7 +39,7 @@ pub(crate) fn in_picture(
     let is_untold =
         |operation: &Operation| is_drawn(operation) && is_generated(&plan.scenario, operation);
 
-    let mut lines = narrated_report(plan, core).story;
+    let mut lines = in_present_tense(plan, core).story;
     lines.retain(|line| line.invocation().is_none());
     lines.extend(operations::lines(&plan.scenario, core, &is_untold));
     let mut stops = Vec::from_iter(lines.iter().map(|line| stop(core, line, line.text.clone())));
@@ -55,6 +55,11 @@ pub(crate) fn in_picture(
     });
     stops.order_by_key(|stop| (stop.event, stop.at, stop.is_incident));
     stops
+}
+
+/// Returns a report in which a fault that nobody has ended has no end. The lab's user may still end it.
+fn in_present_tense(plan: &Plan, core: &Core) -> Report {
+    narrate(plan, core, Some(Instant::ZERO + plan.scenario.duration))
 }
 
 /// Places a line at the event after which it is true. A line on an operation includes its outcome.

@@ -101,6 +101,21 @@ fn a_shrunk_failure_is_told_through_its_picture() {
 }
 
 #[test]
+fn a_fault_that_nobody_has_ended_has_no_length() {
+    let text = r#"schema = 1
+title = "Mine"
+duration = "2s"
+cluster = { protocol = "single-leader", replicas = 3, election = { timeout = "300ms" } }
+fault = [{ kind = "pause", node = "leader", at = "400ms" }]
+"#;
+    let driver = open("my.toml", text, LARGE);
+    let stops = driver.lab().lesson.derived.iter();
+    let told = Vec::from_iter(stops.map(|stop| stop.caption.to_string())).join("\n");
+    assert!(told.contains("leader is paused from now on"), "{told}");
+    assert!(told.contains("from now on, two replicas believe"), "{told}");
+}
+
+#[test]
 fn a_generated_value_is_not_named_like_a_client() {
     at_answer(open("my.toml", &file(0), LARGE))
         .shows("writes value ")

@@ -34,6 +34,7 @@ fn repeated_moves_are_no_share_of_the_keys_and_keep_the_mark_of_two_owners() {
     let text = r#"
 schema = 1
 title = "Moves with loss"
+shows = "protocol"
 duration = "3s"
 network.delay = { distribution = "uniform", low = "2ms", high = "12ms" }
 service = [{ name = "master", kind = "master", timeout = "200ms" }]

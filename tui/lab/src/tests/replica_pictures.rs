@@ -48,7 +48,9 @@ cluster = { protocol = "leaderless", replicas = 3 }
 load = [{ name = "user", kind = "closed", clients = 1, think = "20ms", keys = { count = 1 } }]
 "#;
     let mut driver = at_answer(own_file(text, SMALL));
-    driver.hides("writes wait for 2").type_keys("bb");
+    driver
+        .shows("writes wait for 2 of 3, reads for 2")
+        .type_keys("bb");
     driver.shows("3 replicas · writes wait for 2");
 }
 
