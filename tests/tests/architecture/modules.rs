@@ -339,7 +339,8 @@ fn only_sessions_make_views() {
         .filter(|path| !path.starts_with("scenarios/tools/src/recorded/"))
         // An engine's chart is derived from its view, and not from a run.
         .filter(|path| *path != "scenarios/view/src/view/storage.rs")
-        // So are the links to a lone replica.
+        // So are the chart of logs, and the links to a lone replica.
+        .filter(|path| *path != "scenarios/view/src/view/drawings/logs.rs")
         .filter(|path| *path != "scenarios/view/src/view/cluster.rs")
         .collect();
     assert!(!makers.is_empty(), "sessions make views");

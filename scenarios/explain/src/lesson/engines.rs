@@ -3,20 +3,9 @@
 use seedbed_model::file::{Claim, Figure, Presentation, Scenario};
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{CrashPolicy, NodeId, Seed};
-use seedbed_view::view::engine_run::{Aspect, EngineRun};
+use seedbed_view::view::engine_run::{Aspect, EngineSide};
 
 use crate::experiment::Variant;
-
-/// One side of a comparison of whole runs.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EngineSide {
-    /// The replica's name, or the title of the suggestion that made the run.
-    pub title: String,
-    /// Whether this is another run than the lesson's.
-    pub is_other_run: bool,
-    /// The facts.
-    pub run: EngineRun,
-}
 
 /// Returns the aspect that explains the lesson's subject, or else the scenario's bounds.
 pub(super) fn aspect(scenario: &Scenario, lesson: &Presentation) -> Aspect {

@@ -32,7 +32,7 @@ pub use effects::Effects;
 pub use evidence::{FigureGroup, QuotedFigure};
 pub use figures::Figures;
 
-pub use engines::{EngineSide, engine_sides};
+pub use engines::engine_sides;
 pub use people::People;
 pub use playground::playground_of;
 pub use script::{Scene, Script, anchors};

@@ -24,6 +24,17 @@ pub enum Aspect {
     TornPages,
 }
 
+/// One side of a comparison of whole runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EngineSide {
+    /// The replica's name, or the title of the suggestion that made the run.
+    pub title: String,
+    /// Whether this is another run than the lesson's.
+    pub is_other_run: bool,
+    /// The facts.
+    pub run: EngineRun,
+}
+
 /// One aspect of one replica's engine in a finished run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EngineRun {

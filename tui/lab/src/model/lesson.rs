@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use seedbed_explain::experiment::Change;
-use seedbed_explain::lesson::{Effects, EngineSide, Figures, Scene, Script, Topic};
+use seedbed_explain::lesson::{Effects, Figures, Scene, Script, Topic};
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{EventId, Instant};
 use seedbed_store::playground::Playground;
 use seedbed_view::view::chronicle::Chronicle;
+use seedbed_view::view::engine_run::EngineSide;
 use seedbed_view::view::values::{ValuesView, When};
 use seedbed_view::view::{ClusterView, IncidentView, MainPicture, ProtocolSection, StopView, View};
 

@@ -5,11 +5,12 @@ use std::ops::Range;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_explain::lesson::EngineSide;
 use seedbed_sim::{Instant, Span};
 use seedbed_text::words::plural;
 use seedbed_view::view::bytes;
-use seedbed_view::view::engine_run::{CrashesView, EngineRun, LeavesView, TornFile, WaitsView};
+use seedbed_view::view::engine_run::{
+    CrashesView, EngineRun, EngineSide, LeavesView, TornFile, WaitsView,
+};
 use seedbed_view::view::marks::Sign;
 
 use super::shape::draw_column;
