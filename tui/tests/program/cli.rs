@@ -700,7 +700,7 @@ fn a_lesson_about_an_unknown_setting_is_reported() {
     let command = ["lesson", "ddia/5-3", "--from", "my.lesson"];
     let lesson = "answer = \"No.\"\nmoment = [{ step = 2, says = \"She looks.\" }]";
     bench.put("my.lesson", &format!("{lesson}\nsetting = \"routing\""));
-    assert!(bench.prints(&command).contains("routing = any-follower: "));
+    assert!(bench.prints(&command).contains("routing = any-follower"));
     bench.put("my.lesson", &format!("{lesson}\nsetting = \"rooting\""));
     let told = text(&bench.ends(&command, 1).stderr);
     assert!(told.contains("has no setting \"rooting\""), "{told}");

@@ -73,7 +73,7 @@ impl Builder<'_> {
                 (IncidentKind::Divergence, _) => self.add_disagreement(harm.when),
                 (IncidentKind::LostWrite, Some(update)) => self.mark_removal(update, "lost"),
                 (IncidentKind::UndoneDelete, Some(update)) => {
-                    self.mark_removal(update, "comes back")
+                    self.mark_removal(update, "comes back");
                 }
                 _ => {}
             }

@@ -6,7 +6,7 @@
 use seedbed_base::inspect::Role;
 use seedbed_model::families::words;
 use seedbed_ordered::SortedSet;
-use seedbed_sim::{EventId, NodeId, Span};
+use seedbed_sim::{EventId, Fault, NodeId, Span};
 use seedbed_view::view::IncidentKind;
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{
@@ -134,7 +134,7 @@ impl<'a> Overlay<'a> {
                     &timeline.label(period, ""),
                 ),
                 Cause::Message(_) => self.add_message(period, &acting),
-                _ if period.fault().is_some_and(|fault| fault.touches_links()) => {
+                _ if period.fault().is_some_and(Fault::touches_links) => {
                     self.add_link_fault(period, &acting);
                 }
                 _ => self.add_node_fault(period, &acting),

@@ -180,7 +180,7 @@ impl<'a> TransactionAnswer<'a> {
 
     fn rows(&self) -> Vec<Row> {
         let row = |rung: Rung, anomaly: Option<&IsolationAnomaly>| Row {
-            finding: anomaly.map_or(String::new(), |it| it.common_name()),
+            finding: anomaly.map_or(String::new(), IsolationAnomaly::common_name),
             rung: anomaly
                 .map(|it| self.told(rung.guarantee, it))
                 .unwrap_or_else(|| self.if_tested(rung)),

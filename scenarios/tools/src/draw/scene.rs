@@ -387,7 +387,7 @@ fn add_periods(scene: &mut Scene, timeline: &Timeline<'_>, lane_of: &SortedMap<N
             (PeriodKind::Down, _) => {
                 scene
                     .down
-                    .extend(lanes.iter().map(|&lane| Down { lane, from, to }))
+                    .extend(lanes.iter().map(|&lane| Down { lane, from, to }));
             }
             _ => {}
         }

@@ -221,7 +221,7 @@ impl Assignment<'_> {
                 self.columns.changes[index] = self.change(view.changes[index].lane, when);
             }
             Event::PeriodBegins(index) if self.is_setting(index) => {
-                self.columns.periods[index].from = 0
+                self.columns.periods[index].from = 0;
             }
             Event::PeriodBegins(index) => {
                 let period = &view.periods[index];
