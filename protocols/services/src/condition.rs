@@ -65,7 +65,7 @@ impl Step {
         }
     }
 
-    /// Like [`forbids`](Self::forbids), for a read that may also have found nothing.
+    /// Returns whether the step's precondition rules out the record that a read found, or its absence.
     pub fn forbids_after(&self, record: Option<&Value>) -> bool {
         let holds = |it: &Condition| it.test(record, record.is_some()) == Some(true);
         self.precondition()

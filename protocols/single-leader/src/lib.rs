@@ -129,7 +129,7 @@
 //!
 //! # Differences from real systems
 //!
-//! - Without an [election] or an [arbiter], the leader never changes, so no writes are possible
+//! - Without an [election](elections) or an [arbiter], the leader never changes, so no writes are possible
 //!   while it is down.
 //! - Groups of replicas are disjoint, and keys never move between them. Real systems put many
 //!   partitions on each node, and split and move them under load.

@@ -79,7 +79,7 @@ pub struct File {
     pub footer: Vec<String>,
 }
 
-/// Works like [`explain`], but holds only one row group at a time. `each` gets every row, and returns
+/// Explains a file, and holds only one row group at a time. `each` gets every row, and returns
 /// whether to continue. The result is the [footer](File::footer).
 pub fn explain_rows(
     bytes: &[u8],

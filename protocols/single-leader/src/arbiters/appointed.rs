@@ -1,5 +1,5 @@
 //! The logic that a replica follows when an [arbiter](crate::arbiter) appoints or deposes it. In
-//! all other respects, the replica behaves like a member of a group that [elects](crate::election)
+//! all other respects, the replica behaves like a member of a group that [elects](crate::elections)
 //! its leader, with the same epochs, joins and rewinds.
 
 use seedbed_sim::NodeId;

@@ -3,7 +3,7 @@
 //!
 //! Most production systems work this way, including Orchestrator for MySQL, Patroni and
 //! pg_auto_failover for PostgreSQL, Redis Sentinel, and the configuration master of Azure's
-//! storage. Two replicas are enough, whereas an [election](crate::election) needs three.
+//! storage. Two replicas are enough, whereas an [election](crate::elections) needs three.
 //!
 //! ```text
 //!   n0 (leads, epoch 1)      n1                       n2                     arbiter

@@ -58,7 +58,7 @@
 //! roll back the others. The *applied* level then takes two round trips. A write is committed once
 //! it is durable on enough followers. The leader notifies them immediately, and responds to the
 //! client once enough of them have applied the write. (PostgreSQL's standbys apply everything that
-//! they receive, and have to be [rewound](crate::election) if a different standby is promoted.)
+//! they receive, and have to be [rewound](crate::elections) if a different standby is promoted.)
 //!
 //! # Visibility to readers: the commit point
 //!
