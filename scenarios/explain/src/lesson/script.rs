@@ -25,6 +25,13 @@ const LISTED_MAX: usize = 3;
 /// The number of operations that fit in a small diagram.
 const OPERATIONS_MAX: usize = 4;
 
+/// Titles of sections that stored lessons may name, each with the section that shows its contents.
+const MERGED_SECTIONS: [(&str, &str); 3] = [
+    ("Overlap", "Quorums"),
+    ("Index", "Partitions"),
+    ("Load by node", "Partitions"),
+];
+
 /// A written lesson that is true of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -260,7 +267,8 @@ impl<'a> Run<'a> {
             (Some(role), None) => self.roles.get(role).copied(),
             (None, _) => node,
         };
-        if let Some(title) = &moment.section {
+        let mut section = moment.section.clone();
+        if let Some(title) = &mut section {
             let mut run = self.session.fork();
             if stop.is_after_event {
                 run.seek_time(stop.at);
@@ -268,6 +276,11 @@ impl<'a> Run<'a> {
                 run.seek_event(stop.event);
             }
             let titles = Vec::from_iter(run.protocol_sections(None).into_iter().map(|it| it.title));
+            if let Some((_, heir)) = MERGED_SECTIONS.iter().find(|(old, _)| old == title)
+                && !titles.contains(title)
+            {
+                *title = (*heir).to_owned();
+            }
             if !titles.contains(title) {
                 return Err(format!(
                     "has no section {title:?}, only {}",
@@ -303,7 +316,7 @@ impl<'a> Run<'a> {
             focus: (!operations.is_empty()).then(|| focus_on(operations, stop.at)),
             stop,
             picture: moment.shows,
-            section: moment.section.clone(),
+            section,
             node: node.or(at),
             note,
         })
