@@ -97,17 +97,20 @@ impl Scenario {
 
 impl Family for Settings {
     fn awaited(&self, scenario: &Scenario, _: NodeId, _: &[String]) -> Option<String> {
-        let copies = self.copies.min(scenario.replicas.len() as u32);
-        let size = |level: Level| match (level, level.fixed_count()) {
-            (Level::Quorum, _) => (copies / 2 + 1).to_string(),
-            (Level::All, _) => copies.to_string(),
-            (_, Some(count)) => count.min(copies).to_string(),
-            (_, None) => level.to_string(),
-        };
+        // The sizes can be stated once only if they are the same for all requests.
+        let (copies, most) = configured(scenario).copy_counts().into_inner();
         let has_own_level = scenario.steps.iter().any(|step| step.level.is_some())
             || scenario.loads.iter().any(|load| load.level.is_some());
-        let (write, read) = (size(self.write), size(self.read));
-        (!has_own_level).then(|| format!("{write} of {copies}, reads for {read}"))
+        if copies != most || has_own_level || self.degraded_reads || self.degraded_writes {
+            return None;
+        }
+        let size = |level: Level| match (level, level.fixed_count()) {
+            (Level::Quorum, _) => Some(copies / 2 + 1),
+            (Level::All, _) => Some(copies),
+            (_, count) => count.map(|count| count.min(copies)),
+        };
+        let (write, read) = (size(self.write)?, size(self.read)?);
+        Some(format!("{write} of {copies}, reads for {read}"))
     }
 
     fn main_picture(&self, _: &Scenario) -> MainPicture {

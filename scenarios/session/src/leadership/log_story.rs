@@ -101,7 +101,7 @@ fn covers(stretches: &[Stretch], entry: &EntryId) -> bool {
 }
 
 impl Run<'_> {
-    /// Returns the entries that clients were told about, if a change of leader can have lost any.
+    /// Returns the acknowledged entries, or none if no change of leader can have lost one.
     fn acknowledged(&self, logs: &[ReplicaLog]) -> Vec<EntryId> {
         let is_safe = |log: &ReplicaLog| log.astray.is_empty() && log.status.cut_off.is_empty();
         let is_long = self.core.lifecycle.history.operation_count() > OPERATIONS_MAX;

@@ -9,7 +9,7 @@ use seedbed_text::text;
 use crate::faults::FaultEntry;
 
 /// Returns a line for each fault that had an effect. Faults of the same kind that begin and end together
-/// share a line if possible. A fault that lasts until `open_from` is told without its end.
+/// share a line if possible. A fault that lasts until `open_from` is described without its end.
 pub(super) fn lines(
     entries: &[FaultEntry],
     names: &[String],

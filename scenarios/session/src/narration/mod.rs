@@ -43,7 +43,7 @@ pub(super) fn narrated_report(plan: &Plan, core: &Core) -> Report {
     narrate(plan, core, None)
 }
 
-/// A fault that lasts until `open_from` is told without its end.
+/// A fault or a split brain that lasts until `open_from` is described without its end.
 fn narrate(plan: &Plan, core: &Core, open_from: Option<Instant>) -> Report {
     let mut report = report(plan, core, ProofDetail::Explained);
     let (history, end) = (&core.lifecycle.history, core.cluster.now());
@@ -54,12 +54,7 @@ fn narrate(plan: &Plan, core: &Core, open_from: Option<Instant>) -> Report {
         let is_scripted = |operation: &Operation| !is_generated(&plan.scenario, operation);
         story.extend(operations::lines(&plan.scenario, core, &is_scripted));
     }
-    story.extend(
-        report
-            .failovers
-            .iter()
-            .map(|one| failover(one, end.min(Instant::ZERO + plan.scenario.duration))),
-    );
+    story.extend(report.failovers.iter().map(|one| failover(one, open_from)));
     // The untraced milestones are the errors of real servers, of which a story quotes the commonest.
     let (errors, mut series): (Vec<_>, Vec<_>) =
         (core.milestones.series.iter()).partition(|series| series.kind == Kind::UNTRACED);
@@ -155,7 +150,7 @@ fn changes(plan: &Plan, end: Instant) -> impl Iterator<Item = StoryLine> {
     })
 }
 
-fn failover(failover: &FailoverReport, end: Instant) -> StoryLine {
+fn failover(failover: &FailoverReport, open_from: Option<Instant>) -> StoryLine {
     let FailoverReport {
         leader,
         before,
@@ -171,8 +166,9 @@ fn failover(failover: &FailoverReport, end: Instant) -> StoryLine {
     let split = "two replicas believe that they lead (split brain)";
     let text = match Span::from_nanos(nanos(failover.two_led_ms)) {
         Span::ZERO => takeover,
-        // Only the end of the run ended it, so its length says nothing.
-        overlap if at + overlap >= end => text!("{takeover}; from now on, {split}"),
+        overlap if open_from.is_some_and(|open| at + overlap >= open) => {
+            text!("{takeover}; from now on, {split}")
+        }
         overlap => text!("{takeover}; for {overlap}, {split}"),
     };
     StoryLine::event(at, "failover", text)

@@ -24,8 +24,8 @@ pub(crate) fn of_report(plan: &Plan, core: &Core) -> Vec<StopView> {
     stops
 }
 
-/// Returns those of `told` that are about something in a picture. It adds the picture's faults and
-/// generated operations, for which a report has no room.
+/// Returns the stops of `told` that are about something in a picture, together with the picture's
+/// faults and generated operations, for which a report has no room.
 pub(crate) fn in_picture(
     plan: &Plan,
     core: &Core,

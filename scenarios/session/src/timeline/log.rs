@@ -31,7 +31,7 @@ pub(super) struct Counted {
 }
 
 impl PeriodLog {
-    /// Takes note of the trace's next event.
+    /// Records the trace's next event, if it begins or ends a period.
     pub(crate) fn observe(
         log: &mut Arc<Self>,
         event: EventId,

@@ -39,7 +39,7 @@ pub enum Cause<'a> {
     Halt,
     /// The node is restarted on purpose, as in an upgrade.
     Restart,
-    /// The scenario gives the node a clock that is as wrong as this fault would make it.
+    /// The node's clock is wrong from the start. The fault describes the error.
     Clock(Fault),
     /// The scenario sets the fate of a message.
     Message(&'a ScheduledMessage),

@@ -24,6 +24,7 @@ use seedbed_base::kv::Content;
 use seedbed_checkers::history::{Completion, Function, Operation, Value};
 use seedbed_model::cluster::recorder::StoryScope;
 use seedbed_model::families::words;
+use seedbed_model::file::Scenario;
 use seedbed_model::trace::TraceEvent;
 use seedbed_report::GeneratedValues;
 use seedbed_sim::NodeId;
@@ -108,8 +109,15 @@ pub(super) fn view(
 /// Names the keys and, since no line shows it, what a leader waits for before it acknowledges.
 fn title(plan: &Plan, keys: &[String]) -> String {
     let keys = words::list(keys.iter().map(|key| format!("“{key}”")));
-    let (family, leader) = (plan.scenario.family(), plan.descriptor.leader);
-    match family.awaited(&plan.scenario, leader, &plan.names) {
+    let awaited = |scenario: &Scenario| {
+        (scenario.family()).awaited(scenario, plan.descriptor.leader, &plan.names)
+    };
+    // A rule that the scenario changes on the way is not true of the whole picture.
+    let is_constant = |first: &String| {
+        (1..=plan.scenario.changes.len())
+            .all(|count| awaited(plan.scenario.configuration_after(count)).as_ref() == Some(first))
+    };
+    match awaited(&plan.scenario).filter(is_constant) {
         Some(awaited) => format!("Each node's value of {keys} · writes wait for {awaited}"),
         None => format!("Each node's value of {keys}"),
     }

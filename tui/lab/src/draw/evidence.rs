@@ -42,8 +42,8 @@ pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     if let Some(script) = lab.script().filter(|_| lab.is_at_answer()) {
         lines.extend(harm(lab).map(|harm| vec![(harm, Tint::Bad)]));
-        // A lone figure has nothing to be compared with, and the answer already states it.
-        // A picture of engines compares them itself.
+        // Bars are only for comparisons: the answer states a lone figure, and a picture of
+        // engines has its own bars.
         let has_bars =
             |group: &&FigureGroup| group.figures.len() > 1 && lab.picture() != MainPicture::Storage;
         for group in script.figures.iter().filter(has_bars) {

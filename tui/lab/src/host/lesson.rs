@@ -59,21 +59,7 @@ impl Findings {
         if finished.position() <= TRIED_EVENTS_MAX {
             story.add_cause(about.current.scenario(), finished);
         }
-        let is_symptom = |it: &IncidentView| {
-            it.guarantees.is_empty()
-                && matches!(
-                    it.kind,
-                    IncidentKind::Outage | IncidentKind::WrongResult | IncidentKind::MissedBound
-                )
-        };
-        let incidents = &story.incidents;
-        let symptom = incidents.first().filter(|it| is_symptom(it)).map(|first| {
-            if incidents.iter().all(|it| it.kind == first.kind) {
-                first.kind.title()
-            } else {
-                "problem"
-            }
-        });
+        let symptom = symptom(&story.incidents);
         let mut sections = finished.protocol_sections(None);
         let picture_lines = picture_lines(&sections, about.picture);
         let has_sections = !sections.is_empty();
@@ -81,13 +67,7 @@ impl Findings {
             .storage_view(NodeId(0), None)
             .and_then(|store| store.inside);
         let has_keys = inside.is_some_and(|inside| inside.keys.is_some());
-        let beside = about
-            .lesson
-            .as_ref()
-            .and_then(|lesson| lesson.beside.as_deref());
-        let engines = about.aspect.map_or(Ok(Vec::new()), |aspect| {
-            engine_sides(&about.current, finished, Seed(about.seed), aspect, beside)
-        });
+        let engines = about.engine_sides(finished);
         sections.retain(|it| {
             matches!(
                 it.kind,
@@ -169,6 +149,21 @@ impl Findings {
     }
 }
 
+/// Names the run's symptoms, if it has those instead of a violated guarantee.
+fn symptom(incidents: &[Arc<IncidentView>]) -> Option<&'static str> {
+    use IncidentKind::{MissedBound, Outage, WrongResult};
+    let first = incidents.first()?;
+    if !first.guarantees.is_empty() || !matches!(first.kind, Outage | WrongResult | MissedBound) {
+        return None;
+    }
+    let is_uniform = incidents.iter().all(|other| other.kind == first.kind);
+    Some(if is_uniform {
+        first.kind.title()
+    } else {
+        "problem"
+    })
+}
+
 /// Returns the first incident of each operation that has one, by the event that invoked it.
 fn harmed(
     finished: &Session,
@@ -224,6 +219,21 @@ impl About {
             picture: lab.lesson.topic.picture,
             lesson: (lab.branches.current == 0).then(|| lab.lesson.topic.lesson.clone()),
         }
+    }
+
+    /// Returns the sides of the picture of engines, or none if the lesson has no such picture.
+    fn engine_sides(&self, finished: &Session) -> Result<Vec<EngineSide>, String> {
+        let lesson = self.lesson.as_ref();
+        let beside = lesson.and_then(|lesson| lesson.beside.as_deref());
+        let sides = match self.aspect {
+            Some(aspect) => engine_sides(&self.current, finished, Seed(self.seed), aspect, beside)?,
+            None => Vec::new(),
+        };
+        if beside.is_some() && sides.len() < 2 {
+            let needed = "a picture of engines about fill, latency or torn pages";
+            return Err(format!("`beside` needs {needed}, and this lesson has none"));
+        }
+        Ok(sides)
     }
 
     /// Returns the story of a finished run. The catalog's bounds only guard its own figures, so a

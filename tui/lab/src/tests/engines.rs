@@ -1,12 +1,10 @@
 //! Tests the pictures with which lessons compare storage engines.
 
-use seedbed_explain::experiment::Variant;
 use seedbed_model::catalog;
 
-use super::lesson_steps::{answer, at_answer, lane, lesson, picture};
-use super::{SMALL, TestDriver};
+use super::SMALL;
+use super::lesson_steps::{answer, at_answer, lane, lesson, own_file, picture};
 use crate::layout::{SMALLEST, Size};
-use crate::model::Parent;
 
 #[test]
 fn costs_share_a_scale_and_each_has_its_reason() {
@@ -48,16 +46,17 @@ fn the_other_run_comes_with_the_answer_and_nothing_comes_before_its_time() {
 }
 
 #[test]
-fn a_lesson_that_names_no_suggestion_of_its_scenario_is_not_shown() {
-    let text = catalog::find("storage/hash-index").unwrap().text;
-    let text = format!("answer = \"Less.\"\nbeside = \"Merge twice\"\n{text}");
-    let mut driver = TestDriver::empty(SMALL, Parent::Shell);
-    driver
-        .host
-        .open(Variant::parse("mine.toml", &text).unwrap(), 1, None);
-    driver.host.finish();
-    let why = driver.host.lesson_length().unwrap_err();
-    assert_eq!(why, "the scenario has no suggestion \"Merge twice\"");
+fn a_lesson_whose_other_run_cannot_be_drawn_is_not_shown() {
+    let why = |name: &str| {
+        let text = catalog::find(name).unwrap().text;
+        let text = format!("answer = \"Less.\"\nbeside = \"Merge twice\"\n{text}");
+        own_file(&text, SMALL).host.lesson_length().unwrap_err()
+    };
+    assert_eq!(
+        why("storage/hash-index"),
+        "the scenario has no suggestion \"Merge twice\""
+    );
+    assert!(why("ddia/5-3").starts_with("`beside` needs a picture of engines"));
 }
 
 #[test]

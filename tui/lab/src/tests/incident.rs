@@ -10,8 +10,7 @@ use seedbed_test_size::chosen;
 use seedbed_view::view::IncidentKind;
 
 use super::LARGE;
-use super::lesson_steps::{at_answer, picture};
-use super::values::open;
+use super::lesson_steps::{at_answer, own_file, picture};
 use crate::model::Goal;
 
 /// Clusters that break a guarantee under faults.
@@ -51,7 +50,7 @@ fn walk(text: &str) {
     let (scenario, history) = (variant.scenario(), run.history());
     let is_node = |word: &&str| scenario.node_ids().any(|node| scenario.name(node) == *word);
 
-    let mut driver = open("my.toml", text, LARGE);
+    let mut driver = own_file(text, LARGE);
     let stops = driver.lab().lesson.stops.clone();
     let incidents = Story::incidents_of(&run);
     assert!(incidents.is_empty() || !stops.is_empty(), "{text}");
@@ -108,7 +107,7 @@ duration = "2s"
 cluster = { protocol = "single-leader", replicas = 3, election = { timeout = "300ms" } }
 fault = [{ kind = "pause", node = "leader", at = "400ms" }]
 "#;
-    let driver = open("my.toml", text, LARGE);
+    let driver = own_file(text, LARGE);
     let stops = driver.lab().lesson.derived.iter();
     let told = Vec::from_iter(stops.map(|stop| stop.caption.to_string())).join("\n");
     assert!(told.contains("leader is paused from now on"), "{told}");
@@ -117,14 +116,14 @@ fault = [{ kind = "pause", node = "leader", at = "400ms" }]
 
 #[test]
 fn a_generated_value_is_not_named_like_a_client() {
-    at_answer(open("my.toml", &file(0), LARGE))
+    at_answer(own_file(&file(0), LARGE))
         .shows("writes value ")
         .hides("\"user-");
 }
 
 #[test]
 fn a_band_is_empty_before_its_story_begins() {
-    let mut driver = open("my.toml", &file(0), LARGE);
+    let mut driver = own_file(&file(0), LARGE);
     let story = driver.lab().lesson.values.clone().unwrap();
     let start = story
         .changes

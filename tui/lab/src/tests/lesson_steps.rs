@@ -1,5 +1,7 @@
 //! The steps that the tests of the lessons' pictures share.
 
+use seedbed_explain::experiment::Variant;
+
 use super::TestDriver;
 use crate::layout::Size;
 use crate::model::Parent;
@@ -15,10 +17,12 @@ pub(super) fn lesson(name: &str, size: Size) -> TestDriver {
 
 /// Opens a user's own file at its question.
 pub(super) fn own_file(text: &str, size: Size) -> TestDriver {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("own.toml");
-    std::fs::write(&path, text).unwrap();
-    lesson(path.to_str().unwrap(), size)
+    let mut driver = TestDriver::empty(size, Parent::Shell);
+    driver.host.opens_panels = false;
+    let variant = Variant::parse("my.toml", text).unwrap();
+    driver.host.open(variant, 1, None);
+    driver.host.finish();
+    driver
 }
 
 pub(super) fn at_answer(mut driver: TestDriver) -> TestDriver {

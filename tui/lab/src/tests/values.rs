@@ -12,25 +12,16 @@ use seedbed_test_size::cases;
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{Datum, Landing, ValuesView};
 
-use super::lesson_steps::{answer, at_answer, lane, lesson, picture};
+use super::lesson_steps::{answer, at_answer, lane, lesson, own_file, picture};
 use super::{LARGE, SMALL, TestDriver};
 use crate::actions::{Key, REGISTRY};
 use crate::layout::Size;
-use crate::model::{Goal, Parent};
+use crate::model::Goal;
 use crate::update::Input;
 use crate::{canvas, draw};
 
 /// The caption of the picture's axis, which no other picture has.
 const AXIS: &str = "not to scale";
-
-pub(super) fn open(name: &str, text: &str, size: Size) -> TestDriver {
-    let mut driver = TestDriver::empty(size, Parent::Shell);
-    driver.host.opens_panels = false;
-    let variant = Variant::parse(name, text).unwrap();
-    driver.host.open(variant, 1, None);
-    driver.host.finish();
-    driver
-}
 
 fn story(driver: &TestDriver) -> &ValuesView {
     driver.lab().lesson.values.as_ref().expect("a picture")
@@ -45,7 +36,7 @@ fn toml_string(text: &str) -> String {
 
 /// Returns a user's file, with more top-level `fields`. Ann writes a key twice, and then reads it
 /// from a follower that lags. Later she writes the key `other`.
-fn own_file(fields: &str, key: &str, values: [&str; 2]) -> String {
+fn two_writes(fields: &str, key: &str, values: [&str; 2]) -> String {
     let [key, old, new] = [key, values[0], values[1]].map(toml_string);
     format!(
         r#"schema = 1
@@ -66,8 +57,8 @@ step = [
 }
 
 fn own_answer(fields: &str) -> TestDriver {
-    let text = own_file(fields, "drink", ["milk", "tea"]);
-    at_answer(open("my.toml", &text, SMALL))
+    let text = two_writes(fields, "drink", ["milk", "tea"]);
+    at_answer(own_file(&text, SMALL))
 }
 
 #[test]
@@ -250,15 +241,15 @@ cluster = { protocol = "leaderless", replicas = 3 }
 client = [{ name = "ann" }]
 step = [{ at = "10ms", client = "ann", do = "put", key = "drink", value = "tea" }]
 "#;
-    let driver = at_answer(open("my.toml", text, SMALL));
+    let driver = at_answer(own_file(text, SMALL));
     assert!(lane(&driver, "replica-1").contains("\"tea\""));
 }
 
 #[test]
 fn long_values_that_begin_alike_keep_their_ends() {
     let values = ["one", "two"].map(|end| format!("{}-{end}", "x".repeat(60)));
-    let text = own_file("", "drink", [&values[0], &values[1]]);
-    let leader = lane(&at_answer(open("my.toml", &text, SMALL)), "leader");
+    let text = two_writes("", "drink", [&values[0], &values[1]]);
+    let leader = lane(&at_answer(own_file(&text, SMALL)), "leader");
     assert!(
         leader.contains("-one\"") && leader.contains("-two\""),
         "{leader}"
@@ -381,7 +372,7 @@ proptest! {
 
     #[test]
     fn no_text_panics(key in hostile_text(), old in hostile_text(), new in hostile_text(), size in size(), steps in prop::collection::vec((key(), size()), 6)) {
-        explore(open("my.toml", &own_file("", &key, [&old, &new]), size), &steps);
+        explore(own_file(&two_writes("", &key, [&old, &new]), size), &steps);
     }
 
     #[test]
@@ -401,3 +392,23 @@ const PICTURED: &[&str] = &[
     "layers/stale-cache",
     "leaders/handler-differs",
 ];
+
+#[test]
+fn the_title_states_quorum_sizes_only_if_they_hold_throughout() {
+    let title = |more: &str| {
+        let text = format!(
+            r#"schema = 1
+title = "Mine"
+duration = "1s"
+shows = "values"
+cluster = {{ protocol = "leaderless", replicas = 3, write = 1, read = 2 }}
+client = [{{ name = "ann" }}]
+step = [{{ at = "500ms", client = "ann", do = "put", key = "x", value = "1" }}]
+{more}"#
+        );
+        story(&own_file(&text, SMALL)).title.clone()
+    };
+    assert!(title("").ends_with("writes wait for 1 of 3, reads for 2"));
+    let change = r#"change = [{ at = "100ms", set = { write = 3 } }]"#;
+    assert_eq!(title(change), "Each node's value of “x”");
+}

@@ -79,7 +79,7 @@ pub(super) fn draw(
     }
 }
 
-/// Draws as many rows as fit. Rows that are one of many go first, and then the last ones.
+/// Draws as many rows as fit. It omits repetitive rows first, and then those at the bottom.
 fn draw_rows(
     canvas: &mut Canvas<'_>,
     engines: &Engines<'_>,
@@ -164,8 +164,8 @@ fn all_rows<'a>(engines: &Engines<'a>) -> Vec<&'a RowView> {
     rows
 }
 
-/// Returns a row whose boxes stand side by side, as wide as they are large. They only tell data
-/// that is needed from data that is not.
+/// Returns a row whose boxes stand side by side, as wide as they are large. They only distinguish
+/// live data from dead data.
 fn by_size(row: &RowView, largest: u64) -> RowView {
     let (mut row, mut sum) = (row.clone(), 0);
     for part in &mut row.parts {
@@ -276,7 +276,7 @@ fn draw_tree(canvas: &mut Canvas<'_>, tree: &TreeView, detail: Detail, lines: Ra
     }
 }
 
-/// Draws an upright bar, which fills its lines if `value` is `most`.
+/// Draws a vertical bar whose full height stands for `most`.
 pub(super) fn draw_column(
     canvas: &mut Canvas<'_>,
     xs: Range<i32>,

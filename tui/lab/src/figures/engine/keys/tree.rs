@@ -31,7 +31,7 @@ struct Style {
     inner_lines: i32,
     leaf_lines: i32,
     detail: Detail,
-    /// Whether each page has its own remark, because they differ.
+    /// Whether the pages' remarks differ, so that each page shows its own.
     has_remarks: bool,
 }
 
