@@ -26,6 +26,8 @@ pub struct Presentation {
     pub keys: Vec<String>,
     /// The setting that the lesson is about.
     pub setting: Option<String>,
+    /// The rule that the values picture is about.
+    pub rule: Option<String>,
     pub situation: Option<String>,
     /// The title of the suggestion whose run the answer's picture draws beside this one.
     pub beside: Option<String>,
@@ -63,6 +65,7 @@ impl Presentation {
                 shows: root.or("shows", None, |it| shows().read(it).map(Some)),
                 keys: root.or("keys", Vec::new(), |it| keys().read(it)),
                 setting: prose("setting", question()),
+                rule: prose("rule", question()),
                 situation: prose("situation", question()),
                 beside: prose("beside", question()),
                 answer: prose("answer", moments::sentence(None)),

@@ -84,6 +84,8 @@ pub(super) fn root_fields(pass: &mut Pass<'_>, head: &mut Head) -> bool {
             default: "those of the first incident, or else of the script";
         /// The setting that a lesson is about, as `--set` names it. Its value stands in a corner of the picture.
         setting: presentation::question().optional() => head.presentation.setting;
+        /// The rule that a lesson is about, in a few words. It is the heading of the values picture.
+        rule: presentation::question().optional() => head.presentation.rule;
         /// What a [lesson](../writing-lessons.md) says before its question.
         situation: presentation::question().optional() => head.presentation.situation;
         /// The answer with which the lesson ends.

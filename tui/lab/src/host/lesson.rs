@@ -93,9 +93,13 @@ impl Findings {
         };
         let walks_values = about.picture == MainPicture::Values
             || about.is_unwritten && harms.iter().any(harms_value);
-        let values = (walks_values || about.has_values)
+        let mut values = (walks_values || about.has_values)
             .then(|| finished.values(&about.keys, &harms))
             .flatten();
+        let rule = about.lesson.as_ref().and_then(|lesson| lesson.rule.as_ref());
+        if let Some((values, rule)) = values.as_mut().zip(rule) {
+            values.title.clone_from(rule);
+        }
         let named = |stops: Vec<StopView>| {
             Vec::from_iter(stops.into_iter().map(|mut stop| {
                 (stop.caption, stop.cause) = (people.name(&stop.caption), people.name(&stop.cause));

@@ -409,6 +409,12 @@ step = [{{ at = "500ms", client = "ann", do = "put", key = "x", value = "1" }}]
         story(&own_file(&text, SMALL)).title.clone()
     };
     assert!(title("").ends_with("writes wait for 1 of 3, reads for 2"));
-    let change = r#"change = [{ at = "100ms", set = { write = 3 } }]"#;
+    let change = r#"change = [{ at = "100ms", set = ["write=3"] }]"#;
     assert_eq!(title(change), "Each node's value of “x”");
+}
+
+#[test]
+fn a_lesson_writes_its_rule_once() {
+    let picture = picture(&answer("ddia/7-5", SMALL));
+    assert_eq!(picture.matches("name the same buyer").count(), 1);
 }
