@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Drives the lab in a real terminal, from the tour to a saved branch that replays to the same digest.
+# Drives the lab in a real terminal, from the first challenge to a saved branch that replays to the same digest.
 #
 #     bash tests/lab-walk.sh target/debug/seedbed [COLUMNS LINES]
 source "$(dirname "$0")/terminal.sh"
@@ -11,17 +11,18 @@ is_redrawn_at() {
     [[ ${#header} == "$1" && $header =~ digest\ [0-9a-f]{16}$ && $(line "$2") == *"$last_hint"* ]]
 }
 
-echo "The tour, at the first start"
-start '"$SEEDBED"' 'Tour 1 of'
-press nnnn 'Tour 2 of' 'reads nothing' 'Answer'
-press w 'Tour 3 of' 'Cause'
-press 1 'Tour 4 of'
-press A 'Tour 5 of' 'gain' 'cost'
-press L 'Tour 6 of' 'First difference'
+echo "The first challenge, at the first start"
+start '"$SEEDBED"' 'challenge 1' 'breaking'
+press 'put x 1⏎' '[1] a → b'
+press 'get x⏎' 'defending' 'stale read'
+press 'set routing=token⏎' 'Won' 'next challenge'
+press $'\e' '1 of 18 won'
 
 echo "The catalog"
-press ⏎ '►   ddia/5-4'
-press '/split brain' '►   failover/split-brain'
+press '/5-3⏎' 'n skip'
+press nnnn 'reads nothing' 'Answer'
+press q '► ✓ ddia/5-3'
+press $'/\025''split brain' '►   failover/split-brain'
 press $'\025''5-3' '► ✓ ddia/5-3' 'Try next' 'Read from the leader'
 
 echo "A run, its anomaly, why, and back"
@@ -87,7 +88,6 @@ press q 'exit status 0'
 start 'NO_COLOR=1 "$SEEDBED" explore ddia/5-3 --set routing=leader --at 30ms' 'changed: ' "$last_hint"
 press Z '30.000 ms of' '✓ no anomalies'
 check has_no_colour
-check shows '~tour'
 press $'\003' 'exit status 0' 'To return to this branch: seedbed explore ddia/5-3 --seed 1 --set routing=leader'
 branch='To return to this branch: seedbed explore ddia/5-3 --seed 1 --set routing=leader'
 with_pid='sh -c '\''echo $$ >pid; exec "$SEEDBED" explore ddia/5-3 --set routing=leader'\'
@@ -119,7 +119,7 @@ for picture in 'load/open-and-closed p99' 'storage/b-tree-and-lsm-tree memtable'
 done
 
 echo "The catalog opens the query screen and an encoding, and returns"
-start '"$SEEDBED"' '► ✓ ddia/5-3'
+start '"$SEEDBED"' '1 of 18 won' '1 of 24 done'
 press '/encode/avro' '►   encode/avro'
 press ⏎ 'Martin' 'Press Enter to return'
 press ⏎ '►   encode/avro' '~Press Enter to return'

@@ -1,5 +1,5 @@
 //! Measures the lab's response time on a 200×60 terminal, late in a run with 100 nodes and a
-//! million events. It also draws the answers of some lessons.
+//! million events. It also draws the answers of some lessons, and gives commands to the play screen.
 //!
 //! Each measurement covers the time from an input to the bytes that a terminal would receive. It
 //! uses the program's own host and threads.
@@ -15,11 +15,12 @@ use seedbed_explain::experiment::Variant;
 use seedbed_lab::draw::draw;
 use seedbed_lab::host::Host;
 use seedbed_lab::layout::Size;
-use seedbed_lab::model::{Catalog, Goal, Model, Parent, Work};
+use seedbed_lab::model::{Catalog, Goal, Model, Parent, Playable, Work};
 use seedbed_lab::panels;
 use seedbed_lab::theme::Theme;
 use seedbed_lab::update::Input;
 use seedbed_model::catalog;
+use seedbed_play::{BLANKS, Blank, CHALLENGES};
 
 /// The program's allocator. Seeking copies and frees a checkpoint, so its time depends on this.
 #[global_allocator]
@@ -89,6 +90,12 @@ impl Bench {
         self.frame();
     }
 
+    fn enter(&mut self, line: &str) {
+        self.host.enter(line);
+        self.frame();
+        assert_eq!(self.host.model.notice, None, "{line}");
+    }
+
     fn press(&mut self, keys: &str) {
         keys.chars()
             .for_each(|key| self.send(Input::Key(key.into())));
@@ -119,7 +126,59 @@ fn measure(name: &str, rounds: usize, mut work: impl FnMut()) -> io::Result<()> 
     )
 }
 
+/// Measures the play screen.
+fn measure_play() -> io::Result<()> {
+    let open = |playable, line: &str| {
+        let mut bench = Bench::new();
+        bench
+            .host
+            .open_playable(playable, &[], 1)
+            .expect("it is built in");
+        bench.enter(line);
+        bench
+    };
+    for blank in BLANKS.into_iter().filter(Blank::is_cluster) {
+        let (mut bench, mut count) = (open(Playable::Blank(blank), "wait 1ms"), 0);
+        let mut next = || {
+            count += 1;
+            bench.enter(&match count % 4 {
+                0 => "wait 100ms".to_owned(),
+                2 => format!("bob get k{}", count % 3),
+                _ => format!("put k{} {count}", count % 3),
+            });
+        };
+        measure(&format!("{}: first 20 commands", blank.name), 20, &mut next)?;
+        (20..200).for_each(|_| next());
+        measure(
+            &format!("{}: after 200 commands", blank.name),
+            20,
+            &mut next,
+        )?;
+    }
+    for challenge in CHALLENGES.iter() {
+        let solutions = challenge.solutions();
+        let mut bench = open(Playable::Challenge(challenge.clone()), &solutions.attack);
+        measure(&format!("{}: many", challenge.name), 1, || {
+            bench.enter("many")
+        })?;
+        // An attack that finds nothing takes longest.
+        measure(&format!("{}: attack", challenge.name), 1, || {
+            bench.enter(&solutions.defence)
+        })?;
+        assert!(
+            bench
+                .host
+                .model
+                .achievements
+                .won
+                .contains_key(&challenge.name)
+        );
+    }
+    Ok(())
+}
+
 fn main() -> io::Result<()> {
+    measure_play()?;
     measure("first frame of the catalog", 20, || {
         let mut bench = Bench::new();
         bench.host.model.catalog = Catalog::load();
@@ -176,5 +235,5 @@ fn main() -> io::Result<()> {
     bench.measure_keys("next anomaly", 40, "n")?;
     bench.measure_keys("back by 10 ms", 40, "<")?;
     measure("search the whole trace", 1, || bench.press("6/append⏎"))?;
-    bench.measure_keys("crash a node (replays the run)", 1, "c")
+    bench.measure_keys("crash a node", 1, "c")
 }

@@ -81,16 +81,17 @@ impl Simulation {
 
     /// Opens a session at the start of the run.
     pub fn open(&self, seed: u64, keep: Keep) -> Session {
-        self.open_changed(self.scenario.clone(), seed, keep)
+        self.open_changed(&mut self.scenario.clone(), seed, keep)
     }
 
-    /// Opens a session for a modified scenario, with the same injected bug.
-    pub fn open_changed(&self, mut scenario: Scenario, seed: u64, keep: Keep) -> Session {
+    /// Opens a session for a modified scenario, with the same injected bug. A storage engine's bug is
+    /// planted in the scenario itself, so that it stays in any run that is derived from that.
+    pub fn open_changed(&self, scenario: &mut Scenario, seed: u64, keep: Keep) -> Session {
         match self.bug {
             Some(Bug::Replication(planted)) => {
                 return seedbed_session::open_with_bug(
                     &self.name,
-                    scenario,
+                    scenario.clone(),
                     Seed(seed),
                     keep,
                     planted,
@@ -103,7 +104,7 @@ impl Simulation {
             }
             None => {}
         }
-        seedbed_session::open(&self.name, scenario, Seed(seed), keep)
+        seedbed_session::open(&self.name, scenario.clone(), Seed(seed), keep)
     }
 
     /// Runs the simulation to completion. If the run does not finish, returns the resulting grade

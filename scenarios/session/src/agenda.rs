@@ -63,6 +63,16 @@ impl<T: Copy + Ord> Agenda<T> {
         let mut all: Vec<_> = rest.chain(later.map(|it| it.0)).collect();
         all.order();
         (self.first, self.past) = (all.into(), 0);
+        // Whatever is planned from now on comes after any list that may replace this one.
+        self.sequence += 1 << 32;
+    }
+
+    /// Adopts the shared list of another agenda, which begins with the events that are past.
+    pub(super) fn adopt(&mut self, other: &Self) {
+        let last_past = |first: &[Entry<T>]| Some(first[self.past.checked_sub(1)?].0);
+        assert_eq!(last_past(&self.first), last_past(&other.first));
+        self.first = Arc::clone(&other.first);
+        self.next_at = self.next().map(|(at, ..)| *at);
     }
 
     fn next(&self) -> Option<&Entry<T>> {

@@ -678,11 +678,6 @@ fn typing(scenario: &Scenario, client: usize) -> Option<usize> {
     (scenario.loads[load].writes == Writes::Type).then_some(load)
 }
 
-/// Returns a workload's first key.
-pub fn first_key(load: &Load) -> String {
-    Speller::default().key(load, 0, false).to_string()
-}
-
 fn new_load(load: &Load, seed: Seed) -> LoadState {
     let stream = |of: &str| Stream::named(seed, &format!("load/{}/{of}", load.name));
     let chooser = Chooser::new(load.keys.distribution, u64::from(load.keys.count));

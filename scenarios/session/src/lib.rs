@@ -82,7 +82,6 @@ use seedbed_sim::{Fault, FaultId, Seed, TraceLevel};
 
 pub use self::diagram::focus_on;
 pub use self::doubts::{NO_SELF_STOP, accepting_measure};
-pub use self::driver::first_key;
 pub use self::excuses::is_unpromised;
 pub use self::incidents::outages_for;
 pub use self::labels::NodeLabels;

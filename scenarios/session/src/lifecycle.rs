@@ -117,7 +117,12 @@ pub(super) struct Lifecycle {
     pub(super) ladder: Ladder,
     /// The verdicts of invariants, if the host checks them.
     pub(super) invariants: Vec<Verdict>,
+    /// The scenario's faults in its order, followed by those that users and nodes have caused.
     pub(super) faults: Vec<FaultEntry>,
+    /// The number of the former.
+    planned_fault_count: usize,
+    /// The [edition](Plan::edition) of the plan that it follows.
+    edition: u32,
     /// The nodes that had halted themselves when settling began.
     pub(super) halted: Vec<NodeId>,
     /// The followers whose lag was still growing when the loads ended, each with that lag. The host
@@ -162,6 +167,7 @@ impl Lifecycle {
         if family.descriptor().statements_only_read {
             history = history.with_read_only_statements();
         }
+        let faults = FaultEntry::all(scenario);
         Self {
             driver: Driver::new(scenario, seed),
             phase: Phase::Running,
@@ -172,7 +178,9 @@ impl Lifecycle {
                 Ladder::asked(&asked)
             },
             invariants: Vec::new(),
-            faults: FaultEntry::all(scenario),
+            planned_fault_count: faults.len(),
+            faults,
+            edition: 0,
             halted: Vec::new(),
             lagging: Vec::new(),
             open: Operations::default(),
@@ -186,6 +194,31 @@ impl Lifecycle {
             is_rerun: false,
             omits_storage: false,
         }
+    }
+
+    /// Takes the future from a plan whose past is this run's, if the plan has been amended since.
+    pub(super) fn follow(&mut self, plan: &Plan) {
+        if self.edition == plan.edition {
+            return;
+        }
+        assert_eq!(self.phase, Phase::Running);
+        let driver = Driver::new(&plan.scenario, plan.seed);
+        self.driver.agenda.adopt(&driver.agenda);
+
+        // New faults may stand between the old ones, which keep their order and their state.
+        let unplanned = self.faults.split_off(self.planned_fault_count);
+        let old = std::mem::replace(&mut self.faults, FaultEntry::all(&plan.scenario));
+        let has_begun = |entry: &FaultEntry| entry.id.is_some() || entry.refused.is_some();
+        let mut begun = old.into_iter().filter(has_begun).peekable();
+        for entry in &mut self.faults {
+            if let Some(old) = begun.next_if(|old| old.from == entry.from) {
+                let to = if old.active { entry.to } else { old.to };
+                *entry = FaultEntry { to, ..old };
+            }
+        }
+        assert!(begun.next().is_none(), "a fault that has begun is gone");
+        (self.planned_fault_count, self.edition) = (self.faults.len(), plan.edition);
+        self.faults.extend(unplanned);
     }
 
     /// Returns the reason why the run ended, or `None` if it has not ended.

@@ -39,6 +39,8 @@ pub(super) struct Plan {
     pub(super) trace: TraceLevel,
     /// Whether to record what happens to each message.
     pub(super) logs_messages: bool,
+    /// The number of times that the scenario has been [amended](super::Session::amend).
+    pub(super) edition: u32,
 }
 
 impl Plan {
@@ -63,6 +65,16 @@ impl Plan {
             self.seed,
             TraceLevel::Digest,
         )
+    }
+
+    /// Returns the plan of the same run under a scenario with another future.
+    pub(super) fn amended(&self, scenario: Scenario) -> Self {
+        let name = self.name.clone();
+        Self {
+            logs_messages: self.logs_messages,
+            edition: self.edition + 1,
+            ..Self::of_nodes(self.node_type, name, scenario, self.seed, self.trace)
+        }
     }
 
     fn of_nodes(
@@ -105,6 +117,7 @@ impl Plan {
             names,
             trace,
             logs_messages: false,
+            edition: 0,
         }
     }
 

@@ -6,10 +6,10 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use seedbed_model::cluster::StepLog;
-use seedbed_model::file::model::Step;
+use seedbed_model::file::model::{Scenario, Step};
 use seedbed_search::panics;
 use seedbed_sim::lockstep::Heard;
-use seedbed_sim::{EventId, FaultId, Instant, TraceLevel};
+use seedbed_sim::{EventId, FaultId, Instant, Seed, TraceLevel};
 
 use super::checkpoints::{Checkpoints, Size};
 use super::core::Core;
@@ -78,9 +78,13 @@ impl Session {
     /// Takes one step, like [`step`](Self::step), and appends the events that it records to
     /// `heard`.
     pub fn step_hearing(&mut self, heard: &mut Vec<Heard>) -> bool {
-        self.log.events = Some(std::mem::take(heard));
-        let stepped = self.advance(Instant::NEVER);
+        self.step_hearing_until(Instant::NEVER, heard)
+    }
 
+    /// Like [`step_hearing`](Self::step_hearing), but takes no step that is due after `until`.
+    pub fn step_hearing_until(&mut self, until: Instant, heard: &mut Vec<Heard>) -> bool {
+        self.log.events = Some(std::mem::take(heard));
+        let stepped = self.advance(until);
         *heard = self.log.events.take().unwrap_or_default();
         stepped
     }
@@ -159,6 +163,29 @@ impl Session {
             injection,
         });
         Ok(id)
+    }
+
+    /// Continues the run under another scenario, without replaying it. The run is then the one that
+    /// this scenario gives from its start.
+    ///
+    /// The scenario may differ only in its steps, faults, timed changes and duration, and only after
+    /// the present. Its nodes must not be outside programs, which learn their faults when they start.
+    pub fn amend(&mut self, scenario: Scenario) {
+        assert!(!scenario.cluster.protocol.needs_program());
+        self.plan = Arc::new(self.plan.amended(scenario));
+        self.checkpoints.forget_from(self.core.step + 1);
+        self.view_cache.take();
+        Arc::make_mut(&mut self.core).lifecycle.follow(&self.plan);
+    }
+
+    /// Returns the seed of the run.
+    pub fn seed(&self) -> Seed {
+        self.plan.seed
+    }
+
+    /// Returns the reason why the run was aborted, if it was.
+    pub fn broke_off(&self) -> Option<String> {
+        self.core.lifecycle.broke_off()
     }
 
     /// Returns an independent copy of the session at the same position.
@@ -290,7 +317,7 @@ impl Session {
         if !self.core.cluster.can_start_recorder() {
             return None;
         }
-        let mut core = Core::clone(self.checkpoints.last(|_, _| false).1);
+        let mut core = self.restore(self.checkpoints.last(|_, _| false).1);
         core.cluster.start_recorder(self.plan.components.len());
         let mut fork = Self {
             checkpoints: Checkpoints::only(core.clone()),
@@ -318,8 +345,15 @@ impl Session {
     fn jump(&mut self, goes_back: bool, is_before: impl Fn(&Core) -> bool) {
         let (_, checkpoint) = self.checkpoints.last(|_, core| is_before(core));
         if goes_back || checkpoint.step > self.core.step + JUMP_STEPS_MIN {
-            self.core = Arc::new(Core::clone(checkpoint));
+            self.core = Arc::new(self.restore(checkpoint));
         }
+    }
+
+    /// Copies a checkpoint, which may be older than the plan.
+    fn restore(&self, checkpoint: &Core) -> Core {
+        let mut core = checkpoint.clone();
+        core.lifecycle.follow(&self.plan);
+        core
     }
 }
 

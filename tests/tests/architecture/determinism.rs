@@ -20,8 +20,8 @@ const ATOMIC: [&str; 3] = [
     "scenarios/explain/src/search/shrink/lab.rs",
     "scenarios/explain/src/search/shrink/trial.rs",
 ];
-/// The files that may each contain one of the forbidden words.
-const EXCEPTIONS: [(&str, &str); 11] = [
+/// The files that may contain some of the forbidden words.
+const EXCEPTIONS: [(&str, &str); 13] = [
     // A panic hook hands the place of a panic to the thread that catches it.
     ("sim/search/src/panics.rs", "thread_local"),
     // Each name of a kind is allocated once.
@@ -41,6 +41,9 @@ const EXCEPTIONS: [(&str, &str); 11] = [
     ("protocols/encoding/src/schema/index.rs", "OnceLock"),
     // The description of the file format is built on first use, from the catalog alone.
     ("scenarios/model/src/file/format.rs", "LazyLock"),
+    // The challenges are read on first use, and a design remembers what it has read from its own file.
+    ("scenarios/play/src/challenge.rs", "LazyLock"),
+    ("scenarios/play/src/design.rs", "Mutex OnceLock"),
     // The word is in the list of JavaScript's keywords that are refused.
     ("protocols/query/src/languages/documents/parser.rs", "await"),
 ];
@@ -121,7 +124,7 @@ fn nothing_outside_the_seed_reaches_a_world() {
             let shared = Vec::from_iter(sources.extract_if(.., |it| it.path == path));
             have_no_word(
                 &shared,
-                &Vec::from_iter(words.into_iter().filter(|it| *it != allowed)),
+                &Vec::from_iter(words.into_iter().filter(|it| !allowed.contains(it))),
             );
         }
         have_no_word(&sources, &words);

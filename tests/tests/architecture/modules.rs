@@ -227,7 +227,7 @@ fn one_folder_of_the_session_tracks_leaders() {
 }
 
 /// The code outside the families that may name a protocol, as the design page explains.
-const NAMING_A_PROTOCOL: [&str; 10] = [
+const NAMING_A_PROTOCOL: [&str; 12] = [
     "scenarios/tools/src/rehearsal/",
     // These use the journal's notes or the codecs of `services`.
     "scenarios/model/src/cluster/hosted.rs",
@@ -238,6 +238,8 @@ const NAMING_A_PROTOCOL: [&str; 10] = [
     // These are tables.
     "scenarios/model/src/promises/modes.rs",
     "scenarios/text/src/synonyms.rs",
+    "scenarios/play/src/blank.rs",
+    "tui/src/cli/explore/play.rs",
     "scenarios/course/src/catalog.rs",
     "tui/src/cli/course/chapters.rs",
 ];

@@ -1,7 +1,9 @@
-//! Tests of changes to faults, messages and operations.
+//! Tests of changes to faults and messages.
 
-use seedbed_explain::experiment::{Change, operation_examples};
+use seedbed_explain::experiment::Change;
 use seedbed_model::catalog::CATALOG;
+use seedbed_model::file::model::{ChangeAction, MessageSelector, TimedChange};
+use seedbed_model::file::write::change::change_table;
 use seedbed_model::nemesis::all_kinds;
 use seedbed_sim::{Fault, FaultId, Instant, MessageAction, NodeId, Span};
 use seedbed_test_size as size;
@@ -23,14 +25,37 @@ fn crash(node: u32) -> Change {
     Change::Inject(vec![Fault::Crash { node: NodeId(node) }])
 }
 
-fn message(index: usize, action: MessageAction) -> Change {
-    Change::Message { index, action }
+/// Adds a timed change that acts on the message in flight with this index.
+fn intercept(branch: &Branch, index: usize, action: MessageAction) -> Branch {
+    let in_flight = branch.run.evidence().in_flight();
+    let (from, to, kind) = (
+        in_flight[index].from,
+        in_flight[index].to,
+        in_flight[index].kind,
+    );
+    let alike = in_flight[..=index]
+        .iter()
+        .filter(|it| (it.from, it.to, it.kind) == (from, to, kind));
+    let selector = MessageSelector {
+        from,
+        to,
+        kind,
+        number: alike.count() as u32,
+    };
+    let at = branch.run.now() + Span::from_nanos(1);
+    let change = TimedChange {
+        at: at.since(Instant::ZERO),
+        action: ChangeAction::Message(selector, action),
+    };
+    let table = change_table(branch.variant.scenario(), &change);
+    let mut next = Branch::of_text(branch.variant.append("change", vec![table]).unwrap().text());
+    next.run.seek_time(at);
+    next
 }
 
 #[test]
 fn changes_keep_the_past_of_every_catalog_scenario() {
     let kinds: Vec<_> = all_kinds().collect();
-    let mut intercepted = 0;
     let entries = size::chosen(CATALOG, |it| crate::catalog::is_cheap(it.name));
     for (number, entry) in entries.iter().enumerate() {
         let mut branch = Branch::of(entry.name);
@@ -38,18 +63,6 @@ fn changes_keep_the_past_of_every_catalog_scenario() {
         branch.run.seek([0, 1, 14, 23, 60, 150, 400][number % 7]);
         while branch.run.now() >= Instant::ZERO + scenario.duration {
             branch.run.seek(branch.run.position() / 2);
-        }
-        if let Some(last) = branch.view().in_flight.len().checked_sub(1) {
-            let action = [HOLD, MessageAction::Drop, MessageAction::DeliverNow][number % 3];
-            if let Ok(next) = branch.try_change(&message(last, action)) {
-                assert_ne!(
-                    next.view().in_flight,
-                    branch.view().in_flight,
-                    "{}",
-                    entry.name
-                );
-                (branch, intercepted) = (next, intercepted + 1);
-            }
         }
         if let Some((fault, _)) = branch
             .run
@@ -59,11 +72,8 @@ fn changes_keep_the_past_of_every_catalog_scenario() {
             branch = branch.change(&Change::Lift(active(&branch)));
             assert_eq!(active(&branch), [], "{}", entry.name);
         }
-        let examples = operation_examples(&scenario);
-        branch = branch.change(&branch.operation(&examples[number % examples.len()].0));
         branch.change(&from_now(&["client_timeout=777ms"]));
     }
-    assert!(intercepted > size::size(1, 40), "{intercepted}");
 }
 
 #[test]
@@ -134,7 +144,6 @@ fn a_fault_joins_an_inline_array_and_impossible_changes_are_refused() {
     assert_eq!(active(&crashed).len(), 2);
     start.refuses(&crash(99), "no node");
     start.refuses(&Change::Lift(vec![FaultId(9)]), "not active");
-    start.refuses(&message(99, HOLD), "no such message");
     start.at(1_000).refuses(&crash(1), "longer `duration`");
 }
 
@@ -152,10 +161,10 @@ fn a_connection_keeps_its_order_when_a_message_is_intercepted() {
     let start = small("link = [{ from = 'leader', to = 'follower-1', delay = '150ms' }]").at(400);
     let times = |branch: &Branch| -> Vec<_> { replication(branch).iter().map(|it| it.1).collect() };
     let (before, count) = (replication(&start), times(&start).len());
-    let delivered = start.change(&message(before[1].0, MessageAction::DeliverNow));
+    let delivered = intercept(&start, before[1].0, MessageAction::DeliverNow);
     assert_eq!(times(&delivered), times(&start)[2..]);
 
-    let held = start.change(&message(before[0].0, HOLD));
+    let held = intercept(&start, before[0].0, HOLD);
     assert_eq!(
         times(&held),
         vec![before[0].1 + Span::from_millis(200); count]
@@ -164,7 +173,7 @@ fn a_connection_keeps_its_order_when_a_message_is_intercepted() {
         (MessageAction::Drop, "drop"),
         (MessageAction::DeliverNow, "deliver"),
     ] {
-        let released = held.change(&message(replication(&held)[0].0, action));
+        let released = intercept(&held, replication(&held)[0].0, action);
         assert_eq!(times(&released), times(&start)[1..]);
         assert!(
             released
@@ -183,80 +192,11 @@ fn a_datagram_overtakes_and_a_cut_keeps_what_it_holds() {
     )
     .at(400);
     let before = replication(&start);
-    let after = replication(&start.change(&message(before[1].0, MessageAction::DeliverNow)));
+    let after = replication(&intercept(&start, before[1].0, MessageAction::DeliverNow));
     assert_eq!((after[0], after.len()), (before[0], before.len() - 1));
 
     let cut = start.at(510);
     let held = replication(&cut);
-    cut.refuses(
-        &message(held[0].0, MessageAction::DeliverNow),
-        "lift the cut",
-    );
-    let dropped = cut.change(&message(held[0].0, MessageAction::Drop));
+    let dropped = intercept(&cut, held[0].0, MessageAction::Drop);
     assert_eq!(replication(&dropped).len(), held.len() - 1);
-}
-
-#[test]
-fn a_client_of_a_load_performs_operations_and_keeps_its_pace() {
-    let generated = |branch: Branch| -> Vec<_> {
-        let operations = branch.finished().run.operations().into_iter();
-        operations
-            .filter(|it| &*it.load == "users")
-            .map(|it| it.invoked_at.as_nanos() / 1_000_000)
-            .collect()
-    };
-    let start = small("").at(10);
-    let put = start
-        .change(&start.operation("put \"my key\" two words"))
-        .at(105);
-    let get = put.change(&put.operation("get \"my key\"")).at(145);
-    assert!(get.description.ends_with("(after its open operation)"));
-    let read = get.run.operations().pop().unwrap();
-    assert_eq!(read.returned().unwrap().to_string(), "two words");
-    assert_eq!(generated(get), generated(start));
-}
-
-#[test]
-fn every_example_succeeds_in_every_family() {
-    for name in [
-        "ddia/5-3",
-        size::size("chain/middle-fails", "chain/reads-anywhere"),
-        "log/statements-diverge",
-        "ddia/5-13",
-        "leaders/siblings",
-    ] {
-        let start = Branch::of(name).at(300);
-        for (command, _) in operation_examples(start.variant.scenario()) {
-            let end = start.change(&start.operation(&command)).finished();
-            let operations = end.run.operations();
-            let added = operations
-                .iter()
-                .find(|it| it.intended_at.as_nanos() == 300_000_001);
-            let expected = if command.starts_with("compare") {
-                "fail"
-            } else {
-                "ok"
-            };
-            assert_eq!(
-                added.unwrap().completion().unwrap().name(),
-                expected,
-                "{name}: {command}"
-            );
-        }
-    }
-}
-
-#[test]
-fn a_wrong_command_says_what_was_expected() {
-    let start = Branch::of("ddia/5-3").at(20);
-    for (command, reason) in [
-        ("", "`get`, `put`"),
-        ("put k", "put KEY VALUE"),
-        ("get a b", "get KEY"),
-        ("get \"a", "closing quote"),
-        ("increment k x", "integer"),
-        ("put 55555 Sounds good!", "another value"),
-    ] {
-        start.refuses(&start.operation(command), reason);
-    }
 }

@@ -9,7 +9,7 @@ mod settings;
 use seedbed_explain::experiment::{Applied, Change, Variant};
 use seedbed_model::catalog;
 use seedbed_session::{Keep, Session};
-use seedbed_sim::{Instant, NodeId, Seed};
+use seedbed_sim::{Instant, NodeId, Seed, Span};
 use seedbed_view::view::{View, Window};
 
 /// A scenario variant and its run, in the form that the lab stores them.
@@ -44,7 +44,8 @@ impl Branch {
         self
     }
 
-    /// Applies a change, and asserts that a timed change preserves the earlier part of the run.
+    /// Applies a change, and asserts that a timed change preserves the earlier part of the run. If
+    /// the run can continue under it, that must give the same run as a replay.
     fn try_change(&self, change: &Change) -> Result<Self, String> {
         let Applied {
             variant,
@@ -62,6 +63,26 @@ impl Branch {
                 variant.text()
             );
             run.seek_time(at);
+        }
+        let applied = Applied {
+            variant: variant.clone(),
+            description: description.clone(),
+            at,
+        };
+        if let Some(mut continued) = self.variant.continued(&applied, &self.run) {
+            let mut replayed = run.fork();
+            for later in [0, 300] {
+                let until = run.now() + Span::from_millis(later);
+                [&mut continued, &mut replayed]
+                    .into_iter()
+                    .for_each(|run| run.seek_time(until));
+                assert_eq!(
+                    continued.digest(),
+                    replayed.digest(),
+                    "{description}\n{}",
+                    variant.text()
+                );
+            }
         }
         Ok(Self {
             variant,
@@ -107,11 +128,15 @@ impl Branch {
             .unwrap()
     }
 
-    fn operation(&self, command: &str) -> Change {
-        Change::Operation {
-            client: self.variant.scenario().client_id(0),
-            command: command.to_owned(),
-        }
+    /// Returns the change that adds a step with these fields for the first client, just after now.
+    fn step(&self, fields: &str) -> Change {
+        let (at, client) = (
+            self.run.now().as_nanos() + 1,
+            &self.variant.scenario().clients[0].name,
+        );
+        Change::Set(vec![format!(
+            "step+={{ at = '{at}ns', client = '{client}', {fields} }}"
+        )])
     }
 }
 

@@ -4,13 +4,13 @@ use seedbed_explain::experiment::SavedAs;
 use seedbed_session::comparison::compare;
 use std::ops::Range;
 
-use seedbed_explain::experiment::{Change, operation_examples};
+use seedbed_explain::experiment::Change;
 use seedbed_explain::search::why;
 use seedbed_model::catalog::CATALOG;
 use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_model::nemesis::all_kinds;
-use seedbed_sim::{MessageAction, Seed, Span, Stream};
+use seedbed_sim::{Seed, Span, Stream};
 use seedbed_test_size as size;
 
 use super::Branch;
@@ -103,7 +103,7 @@ fn check_case(case: u64) -> bool {
 }
 
 fn draw_change(branch: &Branch, random: &mut Stream) -> Option<Change> {
-    let (view, scenario) = (branch.view(), branch.variant.scenario());
+    let view = branch.view();
     let assignment = |random: &mut Stream| {
         let settings = edit::options(&Protocols::BUILT_IN, branch.variant.text());
         let setting = random.pick(&settings)?;
@@ -113,22 +113,10 @@ fn draw_change(branch: &Branch, random: &mut Stream) -> Option<Change> {
             random.pick(&setting.values)?.value
         )])
     };
-    Some(match random.below(7) {
+    Some(match random.below(5) {
         0 => Change::Set(assignment(random)?),
         1 => Change::SetFromNow(assignment(random)?),
         2 => Change::Lift(vec![random.pick(&view.faults)?.id?]),
-        3 => Change::Message {
-            index: random.below(view.in_flight.len().max(1) as u64) as usize,
-            action: *random.pick(&[
-                MessageAction::Hold(Span::from_millis(200)),
-                MessageAction::Drop,
-                MessageAction::DeliverNow,
-            ])?,
-        },
-        4 => Change::Operation {
-            client: scenario.client_id(0),
-            command: random.pick(&operation_examples(scenario))?.0.clone(),
-        },
         _ => {
             let kinds: Vec<_> = all_kinds().collect();
             let (kind, node) = (random.pick(&kinds)?, random.pick(&view.nodes)?.id);

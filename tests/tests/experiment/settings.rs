@@ -8,7 +8,9 @@ use super::{Branch, from_now, small};
 /// Returns the latency, in whole milliseconds, of a write that starts at 600 ms.
 fn write_millis(branch: Branch) -> u64 {
     let branch = branch.at(600);
-    let end = branch.change(&branch.operation("put probe x")).finished();
+    let end = branch
+        .change(&branch.step("do = 'put', key = 'probe', value = 'x'"))
+        .finished();
     let operations = end.run.operations();
     let write = operations.iter().find(|it| &*it.key == "probe").unwrap();
     write

@@ -2,11 +2,12 @@
 //! run itself.
 
 mod catalog;
+mod door;
 pub(crate) mod evidence;
 mod footer;
 mod header;
 mod lesson;
-mod prompt;
+mod play;
 mod story;
 
 pub use lesson::sentence_fits;
@@ -22,15 +23,6 @@ use crate::{menus, panels};
 
 /// Draws the whole screen into a blank buffer of the model's size, and returns the clickable areas.
 pub fn draw(model: &Model, buffer: &mut Buffer) -> Vec<(Rect, Target)> {
-    draw_with_progress(model, &[], buffer)
-}
-
-/// Like [`draw`], with marks on the `finished` lessons of the catalog. They move no clickable area.
-pub fn draw_with_progress(
-    model: &Model,
-    finished: &[String],
-    buffer: &mut Buffer,
-) -> Vec<(Rect, Target)> {
     let screen = model.size.area();
     buffer.set_style(screen, model.theme.background());
     let mut canvas = Canvas {
@@ -46,9 +38,23 @@ pub fn draw_with_progress(
         canvas.paragraph(screen, &text, Tint::Plain);
         return Vec::new();
     }
-    match &model.lab {
-        Some(lab) => draw_lab(model, lab, &mut canvas),
-        None => catalog::draw(model, finished, &mut canvas),
+    match (model.shown_play(), &model.lab) {
+        (Some(play), _) => play::draw(model, play, &mut canvas),
+        (_, Some(lab)) => draw_lab(model, lab, &mut canvas),
+        (None, None) => {
+            let motto = [
+                ("Seedbed", Tint::Accent),
+                (
+                    "  Plant a seed, grow the same failure every time.",
+                    Tint::Plain,
+                ),
+            ];
+            canvas.button(&mut layout::regions(model).header, &motto, Target::Nothing);
+            match model.shown_door() {
+                Some(_) => door::draw(model, &mut canvas),
+                None => catalog::draw(model, &mut canvas),
+            }
+        }
     }
     if let Some(overlay) = &model.overlay {
         canvas
@@ -78,6 +84,9 @@ pub(crate) fn targets(model: &Model) -> Vec<(Rect, Target)> {
 
 /// Returns the title for a picture of the screen.
 pub fn title(model: &Model) -> String {
+    if let Some(play) = model.shown_play() {
+        return format!("{}: {}", play.view.heading, play.view.title);
+    }
     model.lab.as_ref().map_or("The catalog".to_owned(), |lab| {
         format!(
             "{}, seed {}, at {}",

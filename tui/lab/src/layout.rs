@@ -102,7 +102,7 @@ pub(crate) struct Regions {
     pub header: Rect,
     /// The panels or the catalog.
     pub body: Rect,
-    /// The tour text, any notice, and the key hints.
+    /// Any notice, and the key hints.
     pub footer: Rect,
 }
 
@@ -155,6 +155,9 @@ impl Size {
 /// is not drawn.
 pub(crate) fn regions(model: &Model) -> Regions {
     match &model.lab {
+        _ if model.shown_play().is_some() => {
+            divide(model, 1, if model.overlay.is_some() { 1 } else { 3 })
+        }
         // A page also gets the room of the sentence.
         Some(lab) if lab.lesson.is_shown && model.page().is_some() => divide(model, 1, 2),
         Some(lab) if lab.lesson.is_shown => divide(model, 1, sentence_lines(model, lab) + 1),
@@ -163,8 +166,15 @@ pub(crate) fn regions(model: &Model) -> Regions {
     }
 }
 
-/// The number of lines for a lesson's sentence.
-pub(crate) const SENTENCE_LINES: u16 = 4;
+/// Returns the number of lines for a lesson's sentence, which is written to fit four lines of 80
+/// columns. A narrower screen gives it more, unless the picture needs them.
+pub(crate) fn sentence_height(size: Size) -> u16 {
+    if size.width < 80 && size.height >= 30 {
+        7
+    } else {
+        4
+    }
+}
 
 /// The height below which a picture is too small to share the screen with an earlier one.
 const SHARED_LINES_MIN: u16 = 13;
@@ -172,11 +182,10 @@ const SHARED_LINES_MIN: u16 = 13;
 /// Returns the height of the text below a lesson's picture.
 fn sentence_lines(model: &Model, lab: &Lab) -> u16 {
     let more = match &lab.lesson.effects {
-        _ if lab.prompt().is_some() => 0,
         Some(effects) if lab.shows_subject() => effects.subject.len() + 1,
         _ => model.choices().len() + usize::from(!model.choices().is_empty()),
     };
-    SENTENCE_LINES + more as u16
+    sentence_height(model.size) + more as u16
 }
 
 /// Returns the area of a lesson's picture, and above it that of the earlier answer if both fit.
@@ -185,7 +194,7 @@ pub(crate) fn pictures(model: &Model, lab: &Lab) -> (Rect, Option<Rect>) {
     let mut area = regions(model).body;
     area.height -= crate::draw::evidence::lines(model, lab).len() as u16;
     let has_earlier = (lab.earlier_answer()).is_some_and(|earlier| earlier.size == model.size);
-    if !has_earlier || lab.prompt().is_some() || area.height < 2 * SHARED_LINES_MIN {
+    if !has_earlier || area.height < 2 * SHARED_LINES_MIN {
         return (area, None);
     }
     let (top, bottom) = split_top(area, area.height / 2);
@@ -195,12 +204,9 @@ pub(crate) fn pictures(model: &Model, lab: &Lab) -> (Rect, Option<Rect>) {
 /// The number of lines above the panels.
 const LAB_HEADER: u16 = 3;
 
-fn divide(model: &Model, header_lines: u16, mut footer_lines: u16) -> Regions {
+fn divide(model: &Model, header_lines: u16, footer_lines: u16) -> Regions {
     let screen = model.size.area().union(SMALLEST.area());
     let (header, rest) = split_top(screen, header_lines);
-    if model.tour.is_some() {
-        footer_lines += if footer_lines > 2 { 2 } else { 1 };
-    }
     let (body, footer) = split_top(rest, rest.height - footer_lines);
     Regions {
         header,
@@ -233,10 +239,10 @@ pub(crate) fn story(model: &Model, lab: &Lab) -> Option<Rect> {
     Some(split_top(body, bottom - body.y).1).filter(|it| !it.is_empty())
 }
 
-/// Returns the story's height. The tour, the user's own layout and a guest all hide the story.
+/// Returns the story's height. The user's own layout and a guest both hide the story.
 fn story_height(model: &Model, lab: &Lab, guest: Option<PanelId>) -> u16 {
     match model.size.height {
-        _ if model.tour.is_some() || model.preferences.panels.is_some() || guest.is_some() => 0,
+        _ if model.preferences.panels.is_some() || guest.is_some() => 0,
         // A run without events shows only its question or its result.
         36.. if lab.outcome.is_some() && lab.lesson.stops.is_empty() => 8,
         40.. => 11,

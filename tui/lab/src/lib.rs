@@ -33,7 +33,6 @@ pub mod preferences;
 pub mod recorded;
 pub mod text;
 pub mod theme;
-pub mod tour;
 pub mod update;
 pub mod web;
 

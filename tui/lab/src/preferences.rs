@@ -17,7 +17,7 @@ pub const WIDTHS: RangeInclusive<u16> = 25..=75;
 pub struct Preferences {
     /// The colour theme, or `None` to match the terminal.
     pub theme: Option<Theme>,
-    /// Whether the tour has been offered.
+    /// Whether the first challenge has been offered.
     pub tour_seen: bool,
     /// The panels that stay on the screen, or `None` to choose them by screen size.
     pub panels: Option<Vec<PanelId>>,

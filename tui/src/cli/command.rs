@@ -14,7 +14,8 @@ use super::{
 };
 
 const EXAMPLES: &str = "Examples:
-  seedbed                        choose a scenario and watch it
+  seedbed                        choose a cluster, a challenge or a lesson
+  seedbed play leaderless        break a cluster by hand
   seedbed run ddia/5-3           run one and print a report
   seedbed compare ddia/5-3 --set routing=leader,any-follower
                                  compare designs
@@ -31,7 +32,7 @@ const EXAMPLES: &str = "Examples:
     about = "Plant a seed, grow the same failure every time.",
     long_about = "Seedbed is a deterministic simulator and teaching lab for data systems. It shows what clients saw, \
                   and explains which guarantees were violated and why. The same seed always gives the same run.\n\n\
-                  Without a command, it opens the catalog of scenarios.",
+                  Without a command, it opens the lab.",
     after_help = EXAMPLES,
     after_long_help = format!("{EXAMPLES}\n\n{}", exit::TABLE),
     mut_args = |argument| argument.hide(true),
@@ -49,6 +50,8 @@ pub(super) struct CommandLine {
 #[derive(Subcommand)]
 #[allow(clippy::large_enum_variant, reason = "a process has one value")]
 pub(super) enum Command {
+    /// Break a cluster by hand, and defend it against Seedbed
+    Play(explore::play::Options),
     /// List the built-in scenarios in the order of DDIA's chapters
     List(list::Options),
     /// Work on the exercises of the course, or grade them
@@ -116,7 +119,7 @@ Editors use the schema to complete fields and flag mistakes. Many find it throug
 }
 
 impl CommandLine {
-    /// Performs the command. Without one, opens the catalog.
+    /// Performs the command. Without one, opens the lab.
     pub(super) fn perform(self, mut env: Environment, console: &Console) -> Result<Exit> {
         self.configure(&mut env)?;
         let env = &env;
@@ -124,6 +127,7 @@ impl CommandLine {
             return explore::browse(env).map(|()| Exit::Done);
         };
         match command {
+            Command::Play(options) => explore::play::play(env, &options),
             Command::List(options) => list::list(env, &options),
             Command::Course(options) => course::course(env, &options),
             Command::Show(options) => show::show(env, &options),

@@ -78,3 +78,34 @@ fn a_wrong_setting_is_refused_before_the_lab_opens() {
 fn the_whole_walk_works_in_a_real_terminal() {
     walk("lab-walk.sh");
 }
+
+#[test]
+fn play_answers_each_line_of_standard_input_and_names_the_line_of_a_mistake() {
+    let bench = Bench::new();
+    let play = |arguments: &str, lines: &str| {
+        bench.put("lines", lines);
+        let lines = std::fs::File::open(bench.path("lines")).unwrap();
+        bench.command(arguments).stdin(lines).output().unwrap()
+    };
+    let lines =
+        "\u{feff}# A comment.\r\ncut a; put x 1\r\nget\r\nwait 2s; save lost.toml --regression\r\n";
+    let played = play("play single-leader", lines);
+    assert_eq!(played.status.code(), Some(2));
+    assert!(text(&played.stdout).contains("lost write"));
+    assert!(text(&played.stderr).starts_with("error: line 3: "));
+    bench.ends("run lost.toml", 1);
+    bench.ends("run lost.toml --set acknowledgement=majority", 0);
+
+    let saved = bench.get("lost.toml");
+    let again = play("play ddia/5-3 --at 20ms", "get 55555; save lost.toml\n");
+    assert!(text(&again.stderr).contains("lost.toml exists"));
+    assert_eq!(bench.get("lost.toml"), saved);
+
+    bench.put("own.toml", "title = 1\n");
+    assert!(
+        bench
+            .refuses("play --challenge own.toml")
+            .contains("own.toml:1:9")
+    );
+    assert!(bench.refuses("play --challenge 19").contains("own-write"));
+}

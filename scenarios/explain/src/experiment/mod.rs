@@ -11,8 +11,6 @@
 //! | a setting, from now | a `[[change]]`; for steps, faults and loads that are still to come, the field itself |
 //! | inject a fault | a `[[fault]]` |
 //! | lift a fault | its `until`; a `[[change]]` if it has no table of its own |
-//! | hold, drop or deliver a message | a `[[change]]` |
-//! | an operation | a `[[step]]` |
 //!
 //! # The past does not change
 //!
@@ -22,8 +20,7 @@
 //! anything after its `duration`, so timed changes are rejected while the cluster settles.
 
 mod faults;
-mod message;
-mod operation;
+mod past;
 mod pin;
 mod save;
 mod settings;
@@ -40,14 +37,12 @@ use seedbed_model::file::write::text::Table;
 use seedbed_model::file::{Protocols, Scenario, ScenarioErrors, ScenarioFile, edit};
 use seedbed_session::changes::describe_assignments;
 use seedbed_session::{Keep, Session};
-use seedbed_sim::{Fault, FaultId, Instant, NodeId, Seed, Span};
+use seedbed_sim::{Fault, FaultId, Instant, Seed, Span};
 use seedbed_text::visible;
 use seedbed_view::view::{View, Window};
 use toml_edit::{DocumentMut, Item};
 
-pub use operation::operation_examples;
 pub use save::SavedAs;
-use seedbed_sim::MessageAction;
 
 /// A scenario's file, from which others can be derived. It is cheap to clone.
 #[derive(Clone, Debug)]
@@ -68,21 +63,6 @@ pub enum Change {
     Inject(Vec<Fault>),
     /// Ends active faults.
     Lift(Vec<FaultId>),
-    /// Acts on a message in flight.
-    Message {
-        /// The message's index in [`View::in_flight`].
-        index: usize,
-        /// The action to apply to the message.
-        action: MessageAction,
-    },
-    /// Starts an operation.
-    Operation {
-        /// The client that performs the operation. It is either a scripted client or a workload
-        /// client.
-        client: NodeId,
-        /// The command, such as `get k` or `put k some value`. See [`operation_examples`].
-        command: String,
-    },
 }
 
 /// The result of a change.
@@ -126,10 +106,15 @@ impl Variant {
     /// Reads a scenario of the catalog for a program that has only `nodes`. Returns `None` if its
     /// protocol is not among them.
     pub fn from_catalog(entry: &catalog::Entry, nodes: &'static [Nodes]) -> Option<Self> {
-        let node_type = seedbed_hosts::node_type(&entry.load().cluster.protocol, nodes)?;
-        let protocols = Protocols::BUILT_IN.or_codecs(node_type.codecs);
-        let file = ScenarioFile::read(protocols, entry.name, entry.text);
-        let file = Arc::new(file.expect("the catalog's scenarios are valid"));
+        Self::built_in(entry.name, entry.text, nodes)
+    }
+
+    /// Like [`from_catalog`](Self::from_catalog), for any valid text of a built-in protocol.
+    pub fn built_in(name: &str, text: &str, nodes: &'static [Nodes]) -> Option<Self> {
+        let read = |protocols| ScenarioFile::read(protocols, name, text).expect("it is valid");
+        let protocol = read(Protocols::BUILT_IN).scenario.cluster.protocol;
+        let codecs = seedbed_hosts::node_type(&protocol, nodes)?.codecs;
+        let file = Arc::new(read(Protocols::BUILT_IN.or_codecs(codecs)));
         Some(Self { file, nodes })
     }
 
@@ -170,8 +155,8 @@ impl Variant {
         self.open_changed(self.scenario().clone(), seed, keep)
     }
 
-    /// A run of a scenario that was derived from this variant, at its start.
-    pub(crate) fn open_changed(&self, scenario: Scenario, seed: Seed, keep: Keep) -> Session {
+    /// Opens a run of a scenario that was derived from this variant.
+    pub fn open_changed(&self, scenario: Scenario, seed: Seed, keep: Keep) -> Session {
         seedbed_session::open_with_nodes(self.nodes, &self.file.name, scenario, seed, keep, &())
     }
 
@@ -192,12 +177,28 @@ impl Variant {
             Change::SetFromNow(assignments) => point()?.set(assignments),
             Change::Inject(faults) => point()?.inject(faults),
             Change::Lift(ids) => point()?.lift(ids),
-            Change::Message { index, action } => {
-                let messages = plain_view(run).in_flight;
-                point()?.intercept(&messages, *index, *action)
-            }
-            Change::Operation { client, command } => point()?.invoke(*client, command),
         }
+    }
+
+    /// Returns the run of a change at its time, by continuing `run`, which is a run of this variant.
+    /// Returns `None` if only a replay can give it: if the change is more than later faults, or if
+    /// something knows the faults from the start, as a nemesis and an outside program do.
+    pub fn continued(&self, applied: &Applied, run: &Session) -> Option<Session> {
+        let (old, new) = (self.scenario(), applied.variant.scenario());
+        let has_only_new_faults = *old
+            == Scenario {
+                faults: old.faults.clone(),
+                ..new.clone()
+            };
+        let is_foreseen = !old.nemeses.is_empty() || old.cluster.protocol.needs_program();
+        let at = applied
+            .at
+            .filter(|_| has_only_new_faults && !is_foreseen && run.position() > 0)?;
+        let mut run = run.fork();
+        run.run_until(run.now());
+        run.amend(new.clone());
+        run.seek_time(at);
+        Some(run)
     }
 
     /// Returns a variant with `PATH=VALUE` assignments applied from the start of the run.
@@ -269,7 +270,10 @@ impl Variant {
     }
 
     /// Adds tables to the array of tables named `array`.
-    fn append(&self, array: &str, tables: Vec<Table>) -> Result<Self, String> {
+    ///
+    /// # Errors
+    /// Returns the first error in the resulting file.
+    pub fn append(&self, array: &str, tables: Vec<Table>) -> Result<Self, String> {
         if tables.is_empty() {
             return Ok(self.clone());
         }
@@ -290,7 +294,11 @@ impl Variant {
         self.with_text(&format!("{}\n\n{added}", text.trim_end()))
     }
 
-    fn with_text(&self, text: &str) -> Result<Self, String> {
+    /// Returns a variant with the same name and nodes, and another text.
+    ///
+    /// # Errors
+    /// Returns the first error in the text.
+    pub fn with_text(&self, text: &str) -> Result<Self, String> {
         let file = ScenarioFile::read(self.protocols().clone(), self.name(), text)
             .map_err(|errors| edit::EditError::Invalid(errors).summary())?;
         Ok(Self {

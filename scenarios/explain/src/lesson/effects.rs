@@ -124,6 +124,10 @@ impl Effects {
         }
         if rows.is_empty() {
             rows = changed(&general, BOUNDED_PERCENT);
+        } else if !(subject.iter().chain(&rows)).any(|row| row.trend == Trend::Worse) {
+            // Without a large cost, the small ones are what a reader needs to know.
+            let small = changed(&general, BOUNDED_PERCENT).into_iter();
+            rows.extend(small.filter(|row| row.trend == Trend::Worse));
         }
         // A measure can improve merely because fewer requests are served.
         let fails_more = after.failure_count > before.failure_count && !verdict_changed;

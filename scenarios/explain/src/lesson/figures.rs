@@ -12,6 +12,7 @@ use seedbed_session::comparison::result;
 use seedbed_session::directions::{amount_text, measure_label, missed_limit};
 use seedbed_session::{Asked, Session};
 use seedbed_sim::{Instant, Span};
+use seedbed_storage::EngineKind;
 use seedbed_text::words::list;
 use seedbed_view::view::{MainPicture, TableCell, Tone};
 
@@ -28,7 +29,7 @@ const GENERAL: &[&str] = &[
     "failovers",
 ];
 
-/// The measures of each replica that are compared in a scenario about storage.
+/// The measures of each replica that are compared if a scenario chooses an engine.
 const OF_ENGINES: &[&str] = &["write-amplification", "read-bytes-per-get", "stored-bytes"];
 
 /// The number of scripted operations whose answers are compared.
@@ -355,11 +356,11 @@ fn general(scenario: &Scenario, history: &History) -> Vec<Asked> {
     // Rates say little about a few scripted operations.
     let own = own.filter(|it| !scenario.loads.is_empty() || !it.name.ends_with("per-second"));
     asked.extend(own.map(|it| (it, Subject::Run)));
-    let of_replicas = match scenario.main_picture() {
-        MainPicture::Storage => OF_ENGINES,
-        _ => &["lag-time"],
-    };
-    for name in of_replicas {
+    let is_about_storage = scenario.main_picture() == MainPicture::Storage;
+    let has_engine =
+        (scenario.replicas.iter()).any(|replica| replica.storage.engine != EngineKind::Log);
+    let of_engines = OF_ENGINES.iter().filter(|_| is_about_storage || has_engine);
+    for name in of_engines.chain(["lag-time"].iter().filter(|_| !is_about_storage)) {
         let replicas = scenario.replicas.iter();
         asked.extend(replicas.map(|it| (find(name), Subject::Replica(it.name.clone()))));
     }

@@ -22,11 +22,11 @@ use seedbed_checkers::checkers::Verdict;
 use seedbed_checkers::history::{History, Operation, Value};
 use seedbed_checkers::measures::Divergence;
 use seedbed_model::cluster::recorder::Contents;
-use seedbed_model::cluster::{RepairNote, values};
+use seedbed_model::cluster::{InFlightMessage, RepairNote, values};
 use seedbed_model::families::checks::{Cause, Violation};
 use seedbed_model::file::model::Scenario;
 use seedbed_model::trace::{TraceEvent, What};
-use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_sim::{EventId, Instant, NodeId, NodeState};
 use seedbed_text::Text;
 use seedbed_view::view::{AnomalyView, FaultView, IncidentView, Window};
 
@@ -37,7 +37,7 @@ pub use counters::is_counter;
 pub use counters::missed_sum;
 pub use key_history::KeyHistory;
 pub use key_history::ValueChange;
-pub(crate) use seedbed_model::cluster::values::stored_key;
+pub use seedbed_model::cluster::values::stored_key;
 pub use updates::includes;
 pub use updates::missed_update;
 pub use updates::shows;
@@ -51,6 +51,14 @@ use super::{Session, contents, events};
 /// Random access to a run at its current position.
 #[derive(Clone, Copy)]
 pub struct Evidence<'a>(pub(super) &'a Core);
+
+/// A summary that changes with a replica's data, unless the replica restarts or installs a copy.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct Fingerprint {
+    /// The number of applied entries, and the epoch of the last entry.
+    applied: Option<(u64, u64)>,
+    hash: Option<u64>,
+}
 
 impl<'a> Evidence<'a> {
     /// Returns whether a node is an arbiter that cannot appoint a leader yet.
@@ -96,7 +104,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns the first event at or after the given time.
-    pub(crate) fn first_event_at(self, at: Instant) -> EventId {
+    pub fn first_event_at(self, at: Instant) -> EventId {
         self.0.cluster.trace().first_at(at)
     }
 
@@ -118,6 +126,40 @@ impl<'a> Evidence<'a> {
     /// Returns a hash of a replica's data, if its protocol maintains one.
     pub(crate) fn data_hash(self, node: NodeId) -> Option<u64> {
         self.0.cluster.process(node)?.held()
+    }
+
+    /// Returns a summary of a replica's data, if it is up and its protocol maintains one.
+    pub fn fingerprint(self, node: NodeId) -> Option<Fingerprint> {
+        let applied = self
+            .positions(node)
+            .map(|log| (log.applied, log.last_epoch));
+        let hash = self.data_hash(node);
+        (applied.is_some() || hash.is_some()).then_some(Fingerprint { applied, hash })
+    }
+
+    /// Returns the present.
+    pub fn now(self) -> Instant {
+        self.0.cluster.now()
+    }
+
+    /// Returns the history so far.
+    pub fn history(self) -> &'a History {
+        &self.0.lifecycle.history
+    }
+
+    /// Returns whether a node is up, paused or down.
+    pub fn node_state(self, node: NodeId) -> NodeState {
+        self.0.cluster.node_state(node)
+    }
+
+    /// Returns the reason why a node has stopped itself, if it has.
+    pub fn halt_reason(self, node: NodeId) -> Option<&'a str> {
+        self.0.cluster.halt_reason(node)
+    }
+
+    /// Returns all messages in flight, in the order of their arrival.
+    pub fn in_flight(self) -> Vec<InFlightMessage> {
+        self.0.cluster.soonest_in_flight(usize::MAX)
     }
 
     /// Returns a replica's data, read from a copy, or `None` if the replica is down or its disk
@@ -161,9 +203,17 @@ impl<'a> Evidence<'a> {
         self.0.cluster.places_keys()
     }
 
-    /// See [`Hosted::replicas_of`](seedbed_model::cluster::Hosted::replicas_of).
-    pub(crate) fn replicas_of(self, key: &str, at: Span) -> Vec<NodeId> {
-        self.0.cluster.replicas_of(key, at)
+    /// Returns the replicas that should hold a key at a time, once the changes due by then are complete.
+    pub fn replicas_at(self, scenario: &Scenario, key: &str, at: Instant) -> Vec<NodeId> {
+        if self.places_keys() {
+            return self.0.cluster.replicas_of(key, at.since(Instant::ZERO));
+        }
+        let covers = |id: &NodeId| {
+            let range = contents::keys_of(scenario, *id);
+            &*range.from <= key && range.to.is_none_or(|to| key < &*to)
+        };
+        let replicas = scenario.node_ids().take(scenario.replicas.len());
+        replicas.filter(covers).collect()
     }
 
     /// Returns the meaning of an event, if it is a note about a hint or a tombstone.
@@ -381,27 +431,12 @@ impl<'a> Recording<'a> {
     /// Returns the replicas that should hold a key at the given time, assuming that all changes due
     /// by then have completed.
     pub fn replicas_at(&self, key: &str, at: Instant) -> Vec<NodeId> {
-        if self.evidence.places_keys() {
-            self.evidence.replicas_of(key, at.since(Instant::ZERO))
-        } else {
-            self.replicas_of(key)
-        }
+        self.evidence.replicas_at(self.scenario, key, at)
     }
 
     /// Returns the replicas that should hold a key at the end of the run.
     pub(crate) fn replicas_of(&self, key: &str) -> Vec<NodeId> {
-        if self.evidence.places_keys() {
-            return self.evidence.replicas_of(key, Span::MAX);
-        }
-        let covers = |id: &NodeId| {
-            let range = contents::keys_of(self.scenario, *id);
-            &*range.from <= key && range.to.is_none_or(|to| key < &*to)
-        };
-        self.scenario
-            .node_ids()
-            .take(self.scenario.replicas.len())
-            .filter(covers)
-            .collect()
+        self.replicas_at(key, Instant::NEVER)
     }
 
     /// Returns the event at which an operation ended.

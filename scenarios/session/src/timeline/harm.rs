@@ -35,7 +35,7 @@ impl<'a> Timeline<'a> {
                 when: When { event, at },
                 node: record.node,
                 operation: incident.operation.map(|id| self.history.operation(id)),
-                mark: Sign::Harm.mark(words(incident)),
+                mark: Sign::Harm.mark(harm_words(incident)),
             })
         };
         incidents.iter().filter_map(harm).collect()
@@ -43,7 +43,7 @@ impl<'a> Timeline<'a> {
 }
 
 /// Returns the words for an incident at the end of its operation.
-fn words(incident: &IncidentView) -> &'static str {
+pub fn harm_words(incident: &IncidentView) -> &'static str {
     let violates = |start: &str| {
         incident
             .guarantees

@@ -23,6 +23,7 @@ use seedbed_sim::{DropReason, EventId, Instant, NodeId, RecordKind, Span, Trace}
 use seedbed_view::view::{AnomalyView, Delivery};
 
 pub(crate) use self::harm::Harm;
+pub use self::harm::harm_words;
 pub(crate) use self::log::PeriodLog;
 pub use self::periods::{Cause, Period};
 use crate::causality::CausalIndex;

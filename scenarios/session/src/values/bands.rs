@@ -137,15 +137,9 @@ pub(super) fn replay(run: &Recording<'_>, scope: &mut Scope<'_>) -> Vec<Band> {
         for handler in events.filter(|event| event.took().is_some() && nodes.contains(&event.node))
         {
             // Reading is slow, so skip it if the replica reports no change.
-            let applied = now
-                .positions(handler.node)
-                .map(|positions| (positions.applied, positions.last_epoch));
-            let fingerprint = Some((applied, now.data_hash(handler.node)));
+            let fingerprint = now.fingerprint(handler.node);
             let before = std::mem::replace(&mut fingerprints[handler.node.index()], fingerprint);
-            if before == fingerprint
-                && fingerprint != Some((None, None))
-                && !is_unusual(run, handler)
-            {
+            if before == fingerprint && fingerprint.is_some() && !is_unusual(run, handler) {
                 continue;
             }
             for band in bands.iter_mut().filter(|band| band.node == handler.node) {

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_sim::{Disk, DiskCounters};
-use seedbed_storage::EngineKind;
+use seedbed_storage::{EngineKind, Milestones};
 use seedbed_text::words::{list, plural};
 use seedbed_view::view::bytes;
-use seedbed_view::view::keys::{KeysView, Part, PartKind, Record};
+use seedbed_view::view::keys::{KeysView, Part, PartKind, Record, Visit};
 use seedbed_view::view::marks::Sign;
 
 use super::engine::Store;
-use super::{Command, Step};
+use super::{Command, Step, is_tree};
 use crate::store::view::keys;
 
 /// The number of names or keys that a sentence lists.
@@ -40,12 +40,37 @@ pub(super) fn empty(store: &Store) -> KeysView {
     }
 }
 
+/// Says what a number of commands have set off since the `start`.
+pub(super) fn summary(store: &Store, start: Milestones, command_count: usize) -> String {
+    let now = store.engine.milestones();
+    let counts = [
+        (now.flushes.saturating_sub(start.flushes), "flush"),
+        (now.merges.saturating_sub(start.merges), "merge"),
+        (
+            now.checkpoints.saturating_sub(start.checkpoints),
+            "checkpoint",
+        ),
+    ];
+    let jobs = counts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, job)| plural(*count, job));
+    match (
+        plural(command_count as u64, "command"),
+        Vec::from_iter(jobs),
+    ) {
+        (commands, jobs) if jobs.is_empty() => format!("ran {commands}"),
+        (commands, jobs) => format!("{commands} caused {}", list(&jobs)),
+    }
+}
+
 /// Runs a step, and draws its effect.
 pub(super) fn run(store: &mut Store, step: &Step) -> KeysView {
+    store.prepare(&step.command);
     let (command, start) = (&step.command, store.clone());
     let rows = store.request(command);
     // A write reshapes a tree at once. The other engines change shape in the background afterwards.
-    let is_tree = matches!(store.kind, EngineKind::BTree | EngineKind::Cow);
+    let is_tree = is_tree(&store.kind);
     let is_write = matches!(command, Command::Put { .. } | Command::Delete { .. });
     let mut before = if is_write && !is_tree {
         &*store
@@ -58,16 +83,29 @@ pub(super) fn run(store: &mut Store, step: &Step) -> KeysView {
         .key()
         .filter(|_| matches!(command, Command::Get { .. }));
     let mut after = store.parts(wanted);
+    if let Command::Scan { from, to } = command {
+        mark_scan(&mut after, from, to.as_deref());
+    }
     mark_changes(&mut before, &after, command);
     mark_changes(&mut after, &before, command);
 
     let log = match command {
-        Command::Crash => log(&start, store.writes.len(), true),
+        _ if command.is_crash() => log(&start, store.writes.len(), true),
         _ => log(store, usize::MAX, false),
     };
     let change = match command {
         Command::Get { .. } | Command::Scan { .. } => None,
         Command::Crash => Change::some("crash", recovery(&start, store, &mut before, &mut after)),
+        Command::CrashDuring(job) => {
+            let moment = match start.middle_of(*job) {
+                Some(operation) => {
+                    format!("the power failed halfway, at disk operation {operation}")
+                }
+                None => format!("there was nothing to {}", job.name()),
+            };
+            let recovery = recovery(&start, store, &mut before, &mut after);
+            Change::some("crash", format!("{moment}; {recovery}"))
+        }
         _ if is_tree => tree_change(store.kind, command, &mut before, &mut after),
         _ => rewrite(&mut before, &after),
     };
@@ -97,18 +135,39 @@ pub(super) fn run(store: &mut Store, step: &Step) -> KeysView {
         .min();
     let latest = start.writes.last().map(|record| &*record.key);
     let focus = changed
-        .filter(|_| *command != Command::Crash)
+        .filter(|_| !command.is_crash())
         .or(command.key())
         .or(latest);
     KeysView {
         title: keys::title(store.kind).unwrap_or_default(),
-        sentence: format!("{command}: {sentence}."),
+        command: command.to_string(),
+        sentence,
         costs: costs(start.disk.counters(), store),
         focus: focus.unwrap_or_default().to_owned(),
         before: if change.is_some() { before } else { Vec::new() },
         change: change.map_or("", |change| change.name),
         after,
         log,
+    }
+}
+
+/// Marks the blocks of an LSM tree that hold keys of a range, or else the one at which it would begin.
+fn mark_scan(parts: &mut [Part], from: &str, to: Option<&str>) {
+    for part in parts
+        .iter_mut()
+        .filter(|part| matches!(part.kind, PartKind::Memtable | PartKind::Table))
+    {
+        let first = part.records.partition_point(|record| &*record.key < from);
+        let end = part
+            .records
+            .partition_point(|record| to.is_none_or(|to| &*record.key <= to));
+        if first < part.records.len() && end > 0 {
+            let last = end.max(first + 1) - 1;
+            part.visit = Some(Visit::Scanned(
+                part.records[first].block,
+                part.records[last].block,
+            ));
+        }
     }
 }
 
@@ -119,11 +178,11 @@ fn mark_changes(parts: &mut [Part], others: &[Part], command: &Command) {
         let other = others.get(&part.name);
         let is_same = other.is_some_and(|other| contents(other).eq(contents(part)));
         part.is_changed = match (part.kind, command) {
-            (PartKind::Memtable | PartKind::Index, Command::Crash) => true,
+            (PartKind::Memtable | PartKind::Index, _) if command.is_crash() => true,
             // The index is updated in place, and an empty memtable is only a placeholder.
             (PartKind::Index, _) => false,
             (PartKind::Memtable | PartKind::Segment, _) if part.records.is_empty() => false,
-            (_, Command::Flush | Command::Compact | Command::Crash) => {
+            (_, Command::Flush | Command::Compact | Command::Crash | Command::CrashDuring(_)) => {
                 !is_same || part.is_dirty || other.is_some_and(|other| other.is_dirty)
             }
             _ => !is_same,
@@ -180,7 +239,20 @@ fn usual(kind: EngineKind, command: &Command, rows: &[Record], parts: &[Part]) -
     match (command, kind) {
         (Command::Get { .. }, EngineKind::Hash) => format!("{found}, with one look at the index"),
         (Command::Get { .. }, EngineKind::Lsm) => {
-            format!("{found}, searching from newest to oldest")
+            let tables = parts.iter().filter(|part| part.kind == PartKind::Table);
+            let visits = Vec::from_iter(tables.filter_map(|table| table.visit));
+            let saved = visits
+                .iter()
+                .filter(|visit| **visit == Visit::Filtered)
+                .count() as u64;
+            let blocks = plural(visits.len() as u64 - saved, "block");
+            match saved {
+                0 => format!("{found}, after reading {blocks}"),
+                _ => format!(
+                    "{found}, after reading {blocks}; Bloom filters saved {}",
+                    plural(saved, "read")
+                ),
+            }
         }
         (Command::Get { .. }, _) => format!("{found}, through {}", plural(height(parts), "page")),
         (Command::Scan { .. }, EngineKind::Hash) => {

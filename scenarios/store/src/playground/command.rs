@@ -9,23 +9,27 @@ use seedbed_text::near::nearest;
 use super::STEPS_MAX;
 use super::engine::{KINDS, WORD_BYTES_MAX};
 
-/// The form of each command. Several in one line are separated by semicolons.
-pub const HELP: [&str; 10] = [
-    "put KEY VALUE",
-    "get KEY",
-    "delete KEY",
-    "scan FROM TO",
-    "fill N",
-    "flush",
-    "compact",
-    "crash",
-    "beside ENGINE",
-    "clear",
+/// The form and the meaning of each command. Several in one line are separated by semicolons.
+pub const COMMANDS: [(&str, &str); 11] = [
+    ("put KEY VALUE", "write a row"),
+    ("get KEY", "read a row"),
+    ("delete KEY", "delete a row"),
+    ("scan FROM TO", "read a range"),
+    ("fill N", "put N scattered keys"),
+    ("flush", "write memory to the files"),
+    ("compact", "merge all that can be"),
+    (
+        "crash",
+        "cut the power, perhaps `during` a flush, merge or split",
+    ),
+    ("set SETTING=VALUE", "replay with other settings"),
+    ("beside ENGINE", "add a second engine"),
+    ("clear", "start again"),
 ];
 
 /// A command for an engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(missing_docs, reason = "`HELP` has the form of each")]
+#[allow(missing_docs, reason = "`COMMANDS` has the form of each")]
 pub enum Command {
     Put {
         key: String,
@@ -45,6 +49,29 @@ pub enum Command {
     Flush,
     Compact,
     Crash,
+    /// Begins a job, and crashes halfway through its disk operations.
+    CrashDuring(Job),
+}
+
+/// Work that takes several disk operations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Job {
+    /// Writing the memtable or the changed pages.
+    Flush,
+    /// Merging files.
+    Merge,
+    /// Writing the pages of a split.
+    Split,
+}
+
+impl Job {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Flush => "flush",
+            Self::Merge => "merge",
+            Self::Split => "split",
+        }
+    }
 }
 
 /// A part of a line.
@@ -53,6 +80,8 @@ pub(super) enum Request {
     Fill(usize),
     /// Adds a second engine, or removes it.
     Beside(Option<EngineKind>),
+    /// Assignments of the form `NAME=VALUE`.
+    Set(Vec<String>),
     Clear,
 }
 
@@ -86,6 +115,18 @@ fn parse_one(verb: &str, arguments: &[&str]) -> Result<Request, String> {
         ("flush", []) => Command::Flush,
         ("compact", []) => Command::Compact,
         ("crash", []) => Command::Crash,
+        ("crash", _) => {
+            let mut jobs = [Job::Flush, Job::Merge, Job::Split].into_iter();
+            let job = jobs.find(|job| arguments == ["during", job.name()]);
+            Command::CrashDuring(
+                job.ok_or("Expected `crash`, or `crash during` and flush, merge or split.")?,
+            )
+        }
+        ("set", [_, ..]) => {
+            return Ok(Request::Set(
+                arguments.iter().map(ToString::to_string).collect(),
+            ));
+        }
         ("clear", []) => return Ok(Request::Clear),
         ("fill", [count]) => {
             let count = count.parse().ok().filter(|it| (1..=STEPS_MAX).contains(it));
@@ -108,11 +149,11 @@ fn parse_one(verb: &str, arguments: &[&str]) -> Result<Request, String> {
 
 /// Explains an unknown verb, or the arguments of a known one.
 fn mistake(verb: &str) -> String {
-    let verbs = HELP.map(|form| form.split(' ').next().unwrap_or(form));
+    let verbs = COMMANDS.map(|(form, _)| form.split(' ').next().unwrap_or(form));
     if let Some(index) = verbs.iter().position(|known| *known == verb) {
         return format!(
             "Expected `{}`. Spaces separate words, and semicolons commands.",
-            HELP[index]
+            COMMANDS[index].0
         );
     }
     let advice = match nearest(verb, verbs) {
@@ -131,8 +172,12 @@ impl Command {
         match self {
             Self::Put { key, .. } | Self::Get { key } | Self::Delete { key } => Some(key),
             Self::Scan { from, .. } => Some(from),
-            Self::Flush | Self::Compact | Self::Crash => None,
+            Self::Flush | Self::Compact | Self::Crash | Self::CrashDuring(_) => None,
         }
+    }
+
+    pub(super) fn is_crash(&self) -> bool {
+        matches!(self, Self::Crash | Self::CrashDuring(_))
     }
 
     pub(super) fn check(&self) -> Result<(), String> {
@@ -163,6 +208,7 @@ impl fmt::Display for Command {
             Self::Flush => "flush".to_owned(),
             Self::Compact => "compact".to_owned(),
             Self::Crash => "crash".to_owned(),
+            Self::CrashDuring(job) => format!("crash during {}", job.name()),
         };
         f.write_str(text.trim_end())
     }

@@ -7,9 +7,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use seedbed_sim::{DiskConfig, Instant, SimDisk};
-use seedbed_storage::lsm::policy::{Levelled, Policy};
-use seedbed_storage::lsm::{Compression, LsmOptions};
+use seedbed_sim::{Disk, DiskConfig, Instant, SimDisk};
 use seedbed_storage::pages::KEY_INLINE_BYTES;
 use seedbed_storage::{
     Bounds, Engine, EngineError, EngineKind, EngineOptions, Lsn, ScanDirection, Structure,
@@ -17,7 +15,8 @@ use seedbed_storage::{
 };
 use seedbed_view::view::keys::{Part, PartKind, Record};
 
-use super::{Command, Step};
+use super::command::Job;
+use super::{Command, Step, filler};
 use crate::store::view::keys::{self, Spelling};
 
 /// The engines that have a picture.
@@ -38,6 +37,7 @@ pub(super) const NEVER_FAILS: &str = "a disk without faults causes no error";
 #[derive(Clone)]
 pub(super) struct Store {
     pub(super) kind: EngineKind,
+    options: EngineOptions,
     pub(super) engine: Box<dyn Engine>,
     pub(super) disk: SimDisk,
     /// Every write that no crash has lost. Each is one batch, so an [`Lsn`] is a length of this list.
@@ -52,29 +52,6 @@ impl fmt::Debug for Store {
     }
 }
 
-/// Returns the sizes at which a segment holds 4 rows, a memtable 5 and a block 2.
-fn options() -> EngineOptions {
-    let mut options = EngineOptions::default();
-    options.hash.segment_bytes = 3_500;
-    options.btree.checkpoint_log_bytes = 96 << 10;
-    options.btree.log_kept_bytes = 0;
-    options.lsm = LsmOptions {
-        memtable_bytes: 4_500,
-        block_bytes: 1_800,
-        table_bytes: 12_000,
-        // Either kind of compression would remove the padding.
-        restart_interval: 1,
-        compression: Compression::None,
-        policy: Policy::Levelled(Levelled {
-            level0_runs: 2,
-            base_bytes: 24_000,
-            growth: 4,
-        }),
-        ..LsmOptions::default()
-    };
-    options
-}
-
 pub(super) fn padded_key(key: &str) -> Bytes {
     [&[0; PREFIX_BYTES], key.as_bytes()].concat().into()
 }
@@ -85,11 +62,12 @@ pub(super) fn unpadded(bytes: &[u8]) -> String {
 }
 
 impl Store {
-    pub(super) fn open(kind: EngineKind) -> Self {
+    pub(super) fn open(kind: EngineKind, options: &EngineOptions) -> Self {
         let mut disk = SimDisk::new(DiskConfig::instant());
-        let (engine, _) = open_engine(kind, &mut disk, &options()).expect(NEVER_FAILS);
+        let (engine, _) = open_engine(kind, &mut disk, options).expect(NEVER_FAILS);
         Self {
             kind,
+            options: options.clone(),
             engine,
             disk,
             writes: Vec::new(),
@@ -114,19 +92,66 @@ impl Store {
                 self.engine.empty_cache();
                 return self.scan(from, to.as_deref());
             }
-            Command::Flush => {
-                self.engine.sync(disk).expect(NEVER_FAILS);
-                self.engine.flush(disk).expect(NEVER_FAILS);
-            }
-            Command::Compact => _ = self.engine.compact(disk).expect(NEVER_FAILS),
-            Command::Crash => {
-                disk.crash(Instant::ZERO);
-                disk.begin_handler(Instant::ZERO);
-                (self.engine, _) = open_engine(self.kind, disk, &options()).expect(NEVER_FAILS);
-                self.writes.truncate(self.engine.stats().written.0 as usize);
+            Command::Flush => self.work(Job::Flush).expect(NEVER_FAILS),
+            Command::Compact => self.work(Job::Merge).expect(NEVER_FAILS),
+            Command::Crash => self.restart(),
+            Command::CrashDuring(job) => {
+                if let Some(operation) = self.middle_of(*job) {
+                    self.disk.begin_handler(Instant::ZERO);
+                    self.disk.arm_crash(operation);
+                    let outcome = self.work(*job);
+                    assert!(outcome.is_err() || self.disk.killed_at().is_some());
+                }
+                self.restart();
             }
         }
         Vec::new()
+    }
+
+    /// Does what must precede a command: a crash during a split needs a leaf that has just split.
+    pub(super) fn prepare(&mut self, command: &Command) {
+        if *command != Command::CrashDuring(Job::Split) {
+            return;
+        }
+        let leaf_count = |store: &Self| {
+            store
+                .parts(None)
+                .iter()
+                .filter(|part| part.kind == PartKind::Leaf)
+                .count()
+        };
+        // Only the put that splits a leaf is not yet synced.
+        let before = leaf_count(self);
+        while before > 0 && leaf_count(self) == before {
+            self.engine.sync(&mut self.disk).expect(NEVER_FAILS);
+            self.request(&filler(self.writes.len()).command);
+        }
+    }
+
+    fn work(&mut self, job: Job) -> Result<(), EngineError> {
+        let disk = &mut self.disk;
+        if job == Job::Merge {
+            return self.engine.compact(disk).map(drop);
+        }
+        self.engine.sync(disk)?;
+        self.engine.flush(disk).map(drop)
+    }
+
+    /// Returns the number of the disk operation in the middle of a job, unless that writes nothing.
+    pub(super) fn middle_of(&self, job: Job) -> Option<u32> {
+        let mut trial = self.clone();
+        trial.disk.begin_handler(Instant::ZERO);
+        trial.work(job).expect(NEVER_FAILS);
+        let writes = trial.disk.counters().written_bytes > self.disk.counters().written_bytes;
+        writes.then(|| trial.disk.spent().operations / 2 + 1)
+    }
+
+    fn restart(&mut self) {
+        self.disk.crash(Instant::ZERO);
+        self.disk.begin_handler(Instant::ZERO);
+        (self.engine, _) =
+            open_engine(self.kind, &mut self.disk, &self.options).expect(NEVER_FAILS);
+        self.writes.truncate(self.engine.stats().written.0 as usize);
     }
 
     fn write(&mut self, key: &str, value: Option<&str>) {

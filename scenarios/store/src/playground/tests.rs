@@ -13,7 +13,7 @@ fn after(kind: EngineKind, lines: &[&str]) -> Playground {
 }
 
 fn sentence(kind: EngineKind, lines: &[&str]) -> String {
-    after(kind, lines).drawings[0].sentence.clone()
+    after(kind, lines).drawings[0].caption()
 }
 
 #[test]
@@ -37,7 +37,7 @@ fn a_full_leaf_splits_and_a_nearly_empty_one_borrows_or_merges() {
         ),
     ] {
         let drawing = &after(EngineKind::BTree, &[five, line]).drawings[0];
-        assert_eq!((drawing.change, &*drawing.sentence), (change, expected));
+        assert_eq!((drawing.change, &*drawing.caption()), (change, expected));
         assert!(!drawing.before.is_empty());
     }
 }
@@ -73,7 +73,7 @@ fn a_crash_keeps_the_earlier_lines_and_loses_the_writes_of_its_own() {
             ("b", "lost")
         );
         playground.enter("scan").unwrap();
-        assert!(playground.drawings[0].sentence.starts_with("scan: 1 row"));
+        assert!(playground.drawings[0].caption().starts_with("scan: 1 row"));
     }
 }
 
@@ -120,23 +120,70 @@ fn a_mistake_is_explained_and_no_command_of_its_line_runs() {
 }
 
 #[test]
-fn a_second_engine_and_an_earlier_command_get_the_same_history() {
+fn a_second_engine_gets_the_same_history() {
     let mut playground = after(EngineKind::Lsm, &["fill 6", "put a 1", "beside cow"]);
     assert_eq!(
         playground.drawings[1],
         after(EngineKind::Cow, &["fill 6", "put a 1"]).drawings[0]
     );
-    playground.browse(-1);
-    assert_eq!(
-        playground.drawings[0],
-        after(EngineKind::Lsm, &["fill 6"]).drawings[0]
-    );
     playground.enter("get a").unwrap();
-    assert_eq!(
-        (
-            playground.shown(),
-            playground.drawings[1].sentence.contains("found 1")
-        ),
-        (8, true)
+    assert!(playground.drawings[1].sentence.contains("found 1"));
+}
+
+#[test]
+fn a_crash_inside_a_job_loses_no_synced_row() {
+    for kind in engine::KINDS {
+        for job in ["flush", "merge", "split"] {
+            let mut playground = after(kind, &["fill 23", "delete x75"]);
+            let rows = playground.stores[0].clone().scan("", None);
+            if playground.enter(&format!("crash during {job}")).is_err() {
+                assert!(job == "split" && !is_tree(&kind));
+                continue;
+            }
+            let kept = playground.stores[0].scan("", None);
+            assert!(rows.iter().all(|row| kept.contains(row)), "{kind} {job}");
+            assert!(kept.iter().all(|row| row.key != "x75"), "{kind} {job}");
+        }
+    }
+    for (kind, job) in [
+        (EngineKind::Lsm, "flush"),
+        (EngineKind::Lsm, "merge"),
+        (EngineKind::BTree, "split"),
+    ] {
+        let told = sentence(kind, &["fill 23", &format!("crash during {job}")]);
+        assert!(told.contains("the power failed halfway"), "{told}");
+    }
+}
+
+#[test]
+fn every_offered_setting_replays_the_same_rows() {
+    for kind in engine::KINDS {
+        let standard = after(kind, &["fill 12; crash during flush; compact"]);
+        let rows = standard.stores[0].clone().scan("", None);
+        for setting in standard.settings() {
+            for value in &setting.values {
+                let (mut playground, line) = (
+                    standard.clone(),
+                    format!("set {}={}", setting.path, value.value),
+                );
+                playground.enter(&line).unwrap();
+                assert_eq!(playground.stores[0].scan("", None), rows, "{line}");
+                assert_eq!(
+                    playground.design().is_empty(),
+                    value.value == setting.current,
+                    "{line}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn without_bloom_filters_a_get_reads_more_blocks() {
+    let lines = ["fill 60", "get m0", "set bloom_bits_per_key=0"];
+    assert!(
+        sentence(EngineKind::Lsm, &lines[..2])
+            .contains("after reading 0 blocks; Bloom filters saved")
     );
+    assert!(!sentence(EngineKind::Lsm, &lines).contains("0 blocks"));
 }

@@ -8,6 +8,8 @@ use super::{ColumnStyle, TableCell, TableColumn, TableRow, TableView, Tone};
 pub struct KeysView {
     /// The engine's name, such as `LSM tree`.
     pub title: &'static str,
+    /// The command, or nothing if the picture shows none.
+    pub command: String,
     /// What the command did.
     pub sentence: String,
     /// The bytes that the command moved, and the totals so far.
@@ -41,6 +43,32 @@ pub struct Part {
     pub is_dirty: bool,
     /// What the command found here, or did to it.
     pub remark: Option<Mark>,
+    /// The sorted run of a table.
+    pub run: Option<SortedRun>,
+    /// What a read did with a memtable or a table, unless it ended before or passed it by its range.
+    pub visit: Option<Visit>,
+}
+
+/// The place of a table in an LSM tree. The tables of one run do not overlap.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SortedRun {
+    /// The level, from 0.
+    pub level: u32,
+    /// The position among the level's runs, from the newest.
+    pub index: usize,
+}
+
+/// What a read did with a part of an LSM tree. Blocks are numbered from 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Visit {
+    /// The Bloom filter ruled the key out.
+    Filtered,
+    /// The key is not in the block to which the sparse index led, or not in the memtable.
+    Missed(usize),
+    /// The key is in this block, or in the memtable.
+    Found(usize),
+    /// A scan read the blocks from the first to the second.
+    Scanned(usize, usize),
 }
 
 /// The kind of a [`Part`].
@@ -80,6 +108,14 @@ pub struct Record {
 }
 
 impl KeysView {
+    /// Returns the command and what it did.
+    pub fn caption(&self) -> String {
+        match &*self.command {
+            "" => self.sentence.clone(),
+            command => format!("{command}: {}.", self.sentence),
+        }
+    }
+
     /// Returns a row for each part that the engine has now.
     pub fn to_table(&self) -> TableView {
         let row = |part: &Part| {
@@ -124,6 +160,8 @@ impl Part {
             is_changed: false,
             is_dirty: false,
             remark: None,
+            run: None,
+            visit: None,
         }
     }
 

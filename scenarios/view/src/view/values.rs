@@ -182,6 +182,13 @@ impl Palette {
         let hue = Some(index as u8);
         Datum { text, hue }
     }
+
+    /// Returns a value with the colour that it has been given, if any.
+    pub fn known(&self, text: String) -> Datum {
+        let index = self.values.iter().position(|value| *value == text);
+        let hue = index.map(|index| index as u8);
+        Datum { text, hue }
+    }
 }
 
 impl Datum {

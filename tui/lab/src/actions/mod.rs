@@ -17,6 +17,10 @@ use crate::panels::PanelId;
 pub enum Context {
     /// The lab, which shows a run.
     Lab,
+    /// The play screen.
+    Play,
+    /// The first screen.
+    Door,
     /// The list of scenarios.
     Catalog,
     /// The catalog's search field.
@@ -35,8 +39,10 @@ pub enum Context {
 
 impl Context {
     /// All contexts.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 10] = [
         Self::Lab,
+        Self::Play,
+        Self::Door,
         Self::Catalog,
         Self::Filter,
         Self::Menu,
@@ -50,6 +56,8 @@ impl Context {
     pub const fn title(self) -> &'static str {
         match self {
             Self::Lab => "In the lab",
+            Self::Play => "At the prompt of the play screen",
+            Self::Door => "On the first screen",
             Self::Catalog => "In the catalog",
             Self::Filter => "While searching the catalog",
             Self::Menu => "In the palette and other menus",
@@ -62,7 +70,10 @@ impl Context {
 
     /// Returns whether character keys enter text in this context.
     pub(crate) const fn takes_text(self) -> bool {
-        matches!(self, Self::Filter | Self::PageFilter | Self::Menu)
+        matches!(
+            self,
+            Self::Filter | Self::PageFilter | Self::Menu | Self::Play
+        )
     }
 }
 
@@ -78,8 +89,8 @@ pub enum Action {
     Card,
     Suggestion(u8),
     Setting,
-    Message,
-    Operation,
+    Play,
+    Complete(i8),
     Undo,
     Redo,
     Branches,
@@ -100,7 +111,6 @@ pub enum Action {
     CopyReplay,
     Picture,
     NextTheme,
-    Tour,
     Palette,
     Help,
     Back,
@@ -220,8 +230,8 @@ impl Action {
     pub fn key_name(self) -> String {
         REGISTRY
             .iter()
-            .find(|spec| spec.action == self)
-            .and_then(|spec| spec.keys.first())
+            .filter(|spec| spec.action == self)
+            .find_map(|spec| spec.keys.first())
             .map_or_else(String::new, Key::to_string)
     }
 }

@@ -6,13 +6,17 @@ use super::{
 use crate::panels::PanelId as Id;
 
 const LAB: &[C] = &[C::Lab];
+const PLAY: &[C] = &[C::Play];
+const DOOR: &[C] = &[C::Door];
 const SCREENS: &[C] = &[C::Lab, C::Catalog];
 const PAGES: &[C] = &[C::Page, C::Branches, C::Sweep];
 const TYPING: &[C] = &[C::Filter, C::PageFilter, C::Menu];
+const ERASING: &[C] = &[C::Filter, C::PageFilter, C::Menu, C::Play];
+const LEAVABLE: &[C] = &[C::Lab, C::Catalog, C::Door];
 const SUGGESTING: &[C] = &[C::Lab, C::Catalog, C::Page];
 const EXPORTING: &[C] = &[C::Lab, C::Page, C::Branches, C::Sweep];
-const READING: &[C] = &[C::Catalog, C::Page, C::Branches, C::Sweep];
-const BROWSING: &[C] = &[C::Lab, C::Catalog, C::Page, C::Branches, C::Sweep];
+const READING: &[C] = &[C::Door, C::Catalog, C::Page, C::Branches, C::Sweep];
+const BROWSING: &[C] = &[C::Lab, C::Door, C::Catalog, C::Page, C::Branches, C::Sweep];
 
 /// All actions, in the order in which the help lists them. Footers show as many hints as fit, in
 /// the same order.
@@ -60,8 +64,7 @@ pub(crate) const REGISTRY: &[Spec] = &[
     spec(A::Fault(F::ClearDelay), LAB, &[K::Char('D')], "Remove delay", "remove all added delay from the selected node's links", None),
     spec(A::Fault(F::Choose), LAB, &[K::Char('f')], "Any other fault", "choose any kind of fault for the selected node", None),
     spec(A::Fault(F::HealAll), LAB, &[K::Char('H')], "Heal everything", "end every active fault, including the scenario's own", None),
-    spec(A::Message, LAB, &[K::Char('M')], "Hold, drop or deliver a message", "decide what becomes of a message in flight", None),
-    spec(A::Operation, LAB, &[K::Char('o')], "Ask as a client", "start a read, a write or another operation now", None),
+    spec(A::Play, LAB, &[K::Char('o')], "Play from here", "take over this cluster or engine at a prompt", None),
     spec(A::Undo, LAB, &[K::Char('u')], "Undo", "go back to the branch without the last change", Some("undo")),
     spec(A::Redo, LAB, &[K::Char('U')], "Redo", "return to the branch that you undid", None),
     spec(A::Branches, LAB, &[K::Char('L')], "Compare branches", "list your changes and see two runs side by side", Some("branches")),
@@ -93,12 +96,25 @@ pub(crate) const REGISTRY: &[Spec] = &[
     spec(A::Panel(P::Fit), LAB, &[K::Char('a')], "Fit the charts", "let the charts zoom to where something happens", None),
     spec(A::Panel(P::LagUnit), LAB, &[K::Char('t')], "Unit of lag", "count the lag in log entries, in time, or in bytes", None),
     spec(A::Panel(P::Beside), LAB, &[K::Char('b')], "Next picture or section", "in a lesson: the next picture; in 8: another node; in 9: the next section", None),
+    // The play screen. At an empty prompt, `Z` and `?` work as in the lab.
+    spec(A::Confirm, PLAY, &[K::Enter], "Run", "run the line; without one, go to the next event", Some("run")),
+    spec(A::Complete(1), PLAY, &[K::Tab], "Next offer", "complete the word, or take the next offer", None),
+    spec(A::Complete(-1), PLAY, &[K::BackTab], "Previous offer", "take the previous offer", None),
+    spec(A::Undo, PLAY, &[K::Up], "Undo", "take the last command back to the prompt", Some("undo")),
+    spec(A::Vary(-1), PLAY, &[K::Left], "Earlier", "show the picture a move earlier, or the previous key", None),
+    spec(A::Vary(1), PLAY, &[K::Right], "Later", "show the picture a move later, or the next key", None),
+    spec(A::Panel(P::LESSON), PLAY, &[], "Panels", "show the run so far among the panels", None),
+    spec(A::Help, PLAY, &[], "Help", "list the commands", Some("help")),
+    spec(A::Back, PLAY, &[K::Esc], "Back", "stop waiting; clear the prompt; leave", Some("leave")),
     // Lists, menus and pages.
+    spec(A::Confirm, DOOR, &[K::Enter], "Open", "open what is selected", Some("open")),
+    spec(A::Vary(-1), DOOR, &[K::Left, K::Char('h')], "Left", "move left", None),
+    spec(A::Vary(1), DOOR, &[K::Right, K::Char('l')], "Right", "move right", None),
     spec(A::Confirm, &[C::Catalog, C::Filter], &[K::Enter], "Open the scenario", "run the selected scenario in the lab", Some("open")),
     spec(A::Confirm, LAB, &[K::Enter], "Look closer", "open the selected line, or zoom the panel", None),
     spec(A::Confirm, &[C::Menu], &[K::Enter], "Choose", "choose the selected line", Some("choose")),
     spec(A::Confirm, PAGES, &[K::Enter], "Open", "go to the selected line's event, branch or seed", Some("open")),
-    spec(A::Search, &[C::Catalog], &[K::Char('/')], "Search the catalog", "show only scenarios that match what you type", Some("search")),
+    spec(A::Search, &[C::Door, C::Catalog], &[K::Char('/')], "Search the catalog", "show only scenarios that match what you type", Some("search")),
     spec(A::Search, LAB, &[K::Char('/')], "Search the panel", "filter the focused list, or the diagram", None),
     spec(A::Search, PAGES, &[K::Char('/')], "Search the page", "show only what matches the words that you type", Some("search")),
     spec(A::Confirm, &[C::PageFilter], &[K::Enter], "Done", "stop typing and keep the matches", Some("done")),
@@ -112,8 +128,8 @@ pub(crate) const REGISTRY: &[Spec] = &[
     spec(A::Move(i32::MAX), READING, &[K::Char('G'), K::End], "Last", "go to the last line", None),
     spec(A::Vary(-1), &[C::Menu], &[K::Left], "Previous variant", "go back to a fault's previous parameters", None),
     spec(A::Vary(1), &[C::Menu], &[K::Right], "Next variant", "pick another severity and target for a fault", None),
-    spec(A::Erase, TYPING, &[K::Backspace], "Erase", "erase the last character", None),
-    spec(A::EraseAll, TYPING, &[K::Ctrl('u')], "Erase all", "erase everything that you typed", None),
+    spec(A::Erase, ERASING, &[K::Backspace], "Erase", "erase the last character", None),
+    spec(A::EraseAll, ERASING, &[K::Ctrl('u')], "Erase all", "erase everything that you typed", None),
     spec(A::Follow(1), PAGES, &[K::Char('1')], "Open line 1", "open the line marked 1", None),
     spec(A::Follow(2), PAGES, &[K::Char('2')], "Open line 2", "open the line marked 2", None),
     spec(A::Follow(3), PAGES, &[K::Char('3')], "Open line 3", "open the line marked 3", None),
@@ -132,12 +148,11 @@ pub(crate) const REGISTRY: &[Spec] = &[
     spec(A::Copy, EXPORTING, &[K::Char('y')], "Copy", "copy the focused panel or the page as text", None),
     spec(A::CopyReplay, LAB, &[K::Char('Y')], "Copy the replay command", "copy the command that opens this moment", None),
     spec(A::Picture, EXPORTING, &[K::Char('P')], "Save a picture", "save the focused panel or the page as an image", None),
-    spec(A::NextTheme, SCREENS, &[K::Char('T')], "Next theme", "switch between dark, light and no colour", None),
-    spec(A::Tour, SCREENS, &[], "Take the tour", "learn the lab in one minute", None),
+    spec(A::NextTheme, LEAVABLE, &[K::Char('T')], "Next theme", "switch between dark, light and no colour", None),
     spec(A::Palette, SCREENS, &[K::Char(':')], "Palette", "find any action, setting or fault by name", Some("palette")),
-    spec(A::Help, SCREENS, &[K::Char('?')], "Help", "explain the focused panel and list all keys", Some("help")),
-    spec(A::Back, SCREENS, &[K::Esc], "Back", "stop waiting; clear the zoom, search or selection", None),
-    spec(A::Leave, SCREENS, &[K::Char('q')], "Leave", "quit the run, or the catalog", Some("leave")),
+    spec(A::Help, LEAVABLE, &[K::Char('?')], "Help", "explain this screen and list its keys", Some("help")),
+    spec(A::Back, LEAVABLE, &[K::Esc], "Back", "stop waiting; clear the zoom, search or selection", None),
+    spec(A::Leave, LEAVABLE, &[K::Char('q')], "Leave", "quit the run, or the catalog", Some("leave")),
     spec(A::Back, PAGES, &[K::Esc, K::Char('q'), K::Char('?')], "Close", "clear the search, or close this page", Some("close")),
     spec(A::Back, TYPING, &[K::Esc], "Cancel", "close this without choosing", Some("cancel")),
     spec(A::Quit, &C::ALL, &[K::Ctrl('c')], "Quit", "quit Seedbed at once", None),

@@ -1,5 +1,4 @@
-//! The catalog screen, which shows the tour, the lessons' questions by chapter, and a card for the
-//! selected lesson.
+//! The catalog screen, which shows the lessons' questions by chapter, and a card for the selected one.
 
 use ratatui::layout::Rect;
 use seedbed_model::catalog::CATALOG;
@@ -14,25 +13,12 @@ use crate::panels::{first_shown, marker};
 use crate::text;
 use crate::theme::Tint;
 
-const TOUR_TITLE: &str = "A one-minute tour of the lab";
-const TOUR_CARD: &str = "Watch a user lose sight of their own comment, ask why, change one setting, and compare the two runs. Press Enter to start.\n\nThe scenarios follow the chapters of Designing Data-Intensive Applications (DDIA). Press / to search them, as in /quorum.\n\nData models (chapter 2) and encodings (chapter 4) use the commands query and encode.";
-
 /// The minimum width at which the card is shown beside the list.
 const SIDE_BY_SIDE: u16 = 160;
 const LIST_LINES_MIN: u16 = 6;
 
-pub(super) fn draw(model: &Model, finished: &[String], canvas: &mut Canvas<'_>) {
-    let layout::Regions {
-        mut header, body, ..
-    } = layout::regions(model);
-    let motto = [
-        ("Seedbed", Tint::Accent),
-        (
-            "  Plant a seed, grow the same failure every time.",
-            Tint::Plain,
-        ),
-    ];
-    canvas.button(&mut header, &motto, Target::Nothing);
+pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
+    let (body, finished) = (layout::regions(model).body, &model.achievements.done);
     let (list, card) = if body.width >= SIDE_BY_SIDE {
         layout::split_left(body, 55)
     } else {
@@ -53,7 +39,6 @@ fn draw_list(model: &Model, finished: &[String], frame: Rect, canvas: &mut Canva
     let shown = catalog.shown();
     let count = shown
         .iter()
-        .flatten()
         .filter(|it| CATALOG.iter().any(|entry| entry.name == it.name));
     let count = counted(count.count(), "scenario");
     let title = match (catalog.typing, catalog.filter.is_empty()) {
@@ -123,19 +108,13 @@ struct Row {
 }
 
 /// Returns the lines of the list. Long titles are wrapped rather than truncated.
-fn rows(
-    shown: &[Option<&Entry>],
-    finished: &[String],
-    has_headings: bool,
-    width: usize,
-) -> Vec<Row> {
+fn rows(shown: &[&Entry], finished: &[String], has_headings: bool, width: usize) -> Vec<Row> {
     let is_finished = |name: &str| finished.iter().any(|it| it == name);
-    let topic = |entry: &Option<&Entry>| entry.map_or("Start here", |it| it.topic);
     let (mut rows, mut index) = (Vec::new(), 0);
-    for chapter in shown.chunk_by(|a, b| !has_headings || topic(a) == topic(b)) {
+    for chapter in shown.chunk_by(|a, b| !has_headings || a.topic == b.topic) {
         if has_headings {
-            let mut title = topic(&chapter[0]).to_owned();
-            let done = chapter.iter().flatten().filter(|it| is_finished(&it.name));
+            let mut title = chapter[0].topic.to_owned();
+            let done = chapter.iter().filter(|it| is_finished(&it.name));
             if let count @ 1.. = done.count() {
                 title += &format!(" · {count} of {} done", chapter.len());
             }
@@ -146,11 +125,10 @@ fn rows(
                 title,
             });
         }
-        let names = chapter.iter().flatten().map(|it| it.name.len());
+        let names = chapter.iter().map(|it| it.name.len());
         let name_width = names.fold(26, usize::max) + 2;
         for entry in chapter {
-            let (mut name, title) =
-                entry.map_or(("tour", TOUR_TITLE), |it| (&it.name, it.question()));
+            let (mut name, title) = (&*entry.name, entry.question());
             for title in text::wrap(title, width.saturating_sub(name_width)) {
                 rows.push(Row {
                     entry: Some(index),
@@ -169,9 +147,6 @@ fn draw_card(model: &Model, finished: &[String], frame: Rect, canvas: &mut Canva
     let card = model.card();
     let area = layout::padded(canvas.frame(frame, card.map_or("About", |it| &it.name), false));
     let Some(card) = card else {
-        if model.catalog.filter.trim().is_empty() {
-            canvas.paragraph(area, TOUR_CARD, Tint::Plain);
-        }
         return;
     };
     canvas.targets.push((frame, Action::Card.into()));

@@ -35,7 +35,7 @@ pub(super) fn draw_setting(lab: &Lab, picture: Rect, canvas: &mut Canvas<'_>) {
 
 /// Returns the lines under the picture, which take at most two thirds of its space.
 pub(crate) fn lines(model: &Model, lab: &Lab) -> Vec<Line<'static>> {
-    if !lab.lesson.is_shown || lab.is_at_start() || lab.prompt().is_some() {
+    if !lab.lesson.is_shown || lab.is_at_start() {
         return Vec::new();
     }
     let body = layout::regions(model).body;

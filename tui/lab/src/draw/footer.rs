@@ -1,29 +1,21 @@
 //! The lines below the panels, which show key hints and either a notice or the scenario's
-//! suggestions. During the tour, they show the tour's text.
+//! suggestions.
 
 use ratatui::layout::Rect;
 
 use crate::actions::{self, Action, Context, Spec};
-use crate::canvas::{Canvas, Target};
+use crate::canvas::Canvas;
 use crate::layout;
 use crate::model::{Model, Work};
 use crate::text;
 use crate::theme::Tint;
-use crate::tour;
 
 pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
     let footer = layout::regions(model).footer;
     let (message, hints) = layout::split_top(footer, footer.height - 1);
     let lesson = model.lab.as_ref().filter(|it| it.lesson.is_shown);
-    if let Some(prompt) = model.prompt() {
-        return super::prompt::draw(model, prompt, message, hints, canvas);
-    }
-    if let Some(step) = model.tour {
-        let (sentence, message) = layout::split_top(message, message.height - 2);
-        if let Some(lab) = lesson {
-            super::lesson::draw_sentence(lab, sentence, canvas);
-        }
-        return draw_tour(step, message, hints, canvas);
+    if let Some(play) = model.shown_play().filter(|_| model.overlay.is_none()) {
+        return super::play::draw_footer(model, play, footer, canvas);
     }
     if let Some(lab) = lesson.filter(|_| model.overlay.is_none()) {
         return super::lesson::draw_footer(model, lab, (message, hints), canvas);
@@ -48,26 +40,18 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
             canvas.paragraph(area, &notice.text, notice.tint);
         }
         (_, Some(notice), _) => canvas.text(message, 0, &notice.text, notice.tint),
+        _ if model.context() == Context::Door => {
+            canvas.text(
+                message,
+                0,
+                &super::door::about_selected(model).unwrap_or_default(),
+                Tint::Accent,
+            );
+        }
         (_, None, Some(_)) if model.overlay.is_none() => draw_suggestions(model, message, canvas),
         _ => {}
     }
     draw_hints(model.context(), hints, canvas);
-}
-
-fn draw_tour(step: usize, message: Rect, mut hints: Rect, canvas: &mut Canvas<'_>) {
-    canvas.paragraph(message, tour::STEPS[step].text, Tint::Accent);
-    let counter = format!(" Tour {} of {} ", step + 1, tour::STEPS.len());
-    canvas.button(&mut hints, &[(&counter, Tint::Selected)], Target::Nothing);
-    canvas.button(
-        &mut hints,
-        &[("enter", Tint::Strong), (" next", Tint::Dim)],
-        Action::Confirm,
-    );
-    canvas.button(
-        &mut hints,
-        &[("esc", Tint::Strong), (" end the tour", Tint::Dim)],
-        Action::Back,
-    );
 }
 
 fn draw_suggestions(model: &Model, mut line: Rect, canvas: &mut Canvas<'_>) {

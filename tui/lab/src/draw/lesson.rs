@@ -1,13 +1,12 @@
 //! The parts of a lesson's screen around its picture: a title, one sentence and one row of keys.
 
 use ratatui::layout::Rect;
-use seedbed_explain::experiment::Change;
 use seedbed_sim::Instant;
 
 use super::story::Conclusion;
 use crate::actions::{Action, PanelAction, TimeAction};
 use crate::canvas::Canvas;
-use crate::model::{Lab, Model, Prompt, Work, lesson_named};
+use crate::model::{Lab, Model, Work, lesson_named};
 use crate::theme::Tint;
 use crate::{layout, panels, text};
 
@@ -28,13 +27,6 @@ pub(super) fn draw_title(model: &Model, lab: &Lab, canvas: &mut Canvas<'_>) {
             stop.map_or(0, |it| count.min(it + 1))
         ),
     };
-    let place = lab.prompt().map_or(place, |Prompt { playground, .. }| {
-        format!(
-            "command {} of {}",
-            playground.shown(),
-            playground.command_count()
-        )
-    });
     let left = line.width.saturating_sub(text::width(&place) as u16);
     canvas.button(
         &mut layout::indented(line, left),
@@ -105,7 +97,7 @@ pub fn sentence_fits(model: &Model) -> bool {
         None => 0,
     };
     let mut choices = model.choices().iter();
-    lines <= layout::SENTENCE_LINES.into()
+    lines <= layout::sentence_height(model.size).into()
         && choices.all(|choice| text::width(&choice.says) + 5 <= columns.into())
 }
 
@@ -150,9 +142,7 @@ pub(super) fn draw_footer(
 pub(super) fn draw_sentence(lab: &Lab, mut area: Rect, canvas: &mut Canvas<'_>) -> Rect {
     let topic = &lab.lesson.topic;
     let stop = lab.current_stop().and_then(|it| lab.lesson.stops.get(it));
-    let origin = lab.branches.current().origin.as_ref();
-    let is_typed = origin.is_some_and(|it| matches!(it.change, Change::Operation { .. }));
-    if lab.lesson.effects.is_some() && lab.lesson.visited.is_none() && !is_typed {
+    if lab.lesson.effects.is_some() && lab.lesson.visited.is_none() {
         if lab.shows_subject() {
             canvas.text(area, 0, &topic.question, Tint::Accent);
             area = layout::split_top(area, 1).1;
@@ -247,7 +237,7 @@ fn hints(model: &Model, lab: &Lab) -> Vec<Hint> {
     let has_keys = lab.lesson.has_keys;
     add(
         has_keys && (is_finished || is_changed),
-        Action::Operation,
+        Action::Play,
         "type commands",
         None,
     );
@@ -266,6 +256,12 @@ fn hints(model: &Model, lab: &Lab) -> Vec<Hint> {
         Action::Time(TimeAction::PreviousAnomaly),
         "back",
         None,
+    );
+    add(
+        !has_keys && !lab.is_at_start(),
+        Action::Play,
+        "play",
+        Some("play from here".to_owned()),
     );
     add(
         is_finished,

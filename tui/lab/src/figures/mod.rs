@@ -14,6 +14,7 @@ pub mod cluster;
 pub mod diagram;
 pub(crate) mod drawings;
 pub(crate) mod engine;
+pub(crate) mod play;
 pub(crate) mod section;
 mod symbols;
 #[cfg(test)]

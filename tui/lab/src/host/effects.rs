@@ -19,11 +19,11 @@ use super::tasks::{Message, Slices, once};
 use super::{Host, Stage};
 use crate::actions::Action;
 use crate::draw;
-use crate::model::{Explanation, Goal, Lab, Work};
+use crate::model::{Explanation, Goal, Lab, Playable, Work};
 use crate::panels::PanelId;
 use crate::text::{self, Pattern};
+use crate::theme;
 use crate::update::{Effect, Input, Reply, receive};
-use crate::{theme, tour};
 
 /// The number of events after which a sweep's job stops running seeds and yields.
 const SWEEP_SLICE_EVENTS: u64 = 10_000;
@@ -35,8 +35,6 @@ pub struct Handover {
     pub scenario: String,
     /// The index of the suggestion to apply.
     pub(crate) suggestion: Option<u8>,
-    /// Whether the scenario is opened for the tour.
-    pub(crate) is_tour: bool,
 }
 
 /// Returns whether an effect must wait for the lookahead.
@@ -61,6 +59,12 @@ impl Host {
             Effect::AfterLookahead(action) => return self.handle(Input::Do(action)),
             Effect::Stop(work) => return self.tasks.stop(work),
             Effect::Close => return self.close(),
+            Effect::PlayFromHere => return self.attempt(Self::play_from_here),
+            Effect::Enter(line) => {
+                return self.attempt(|host| host.begin_line(&line, String::new()));
+            }
+            Effect::TakeBack => return self.attempt(Self::take_back),
+            Effect::ShowPanels => return self.attempt(Self::show_panels_of_play),
             Effect::Copy(copied) => self.platform.copy(&copied).map(|()| {
                 Reply::Done(match copied.lines().count() {
                     1 => format!("Copied: {}", copied.trim_end()),
@@ -88,7 +92,29 @@ impl Host {
         receive(&mut self.model, reply.unwrap_or_else(Reply::Refused));
     }
 
+    /// Does something that has no reply unless it is refused.
+    pub(super) fn attempt(&mut self, work: impl FnOnce(&mut Self) -> Result<(), String>) {
+        if let Err(why) = work(self) {
+            receive(&mut self.model, Reply::Refused(why));
+        }
+    }
+
+    /// Opens what another lab could not run.
+    pub(crate) fn open_named(&mut self, handover: &Handover) {
+        self.effects
+            .push_back(Effect::Open(handover.scenario.clone()));
+        self.effects.extend(
+            handover
+                .suggestion
+                .map(|index| Effect::AfterLookahead(Action::Suggestion(index))),
+        );
+        let _ = self.poll();
+    }
+
     fn open_from_catalog(&mut self, name: String) {
+        if let Some(playable) = Playable::find(&name) {
+            return self.open_by_name(playable);
+        }
         let Ok(entry) = catalog::find(&name) else {
             self.chosen_command = Some(name);
             return;
@@ -102,7 +128,6 @@ impl Host {
             _ => None,
         });
         self.handover = Some(Handover {
-            is_tour: self.model.tour.take().is_some() && name == tour::SCENARIO,
             scenario: name,
             suggestion,
         });

@@ -17,6 +17,7 @@ mod effects;
 mod lesson;
 mod opening;
 mod platform;
+mod play;
 mod playback;
 mod runs;
 mod tasks;
@@ -25,12 +26,14 @@ pub use effects::Handover;
 pub use platform::{Headless, Job, Platform, Stage};
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use seedbed_course::Simulation;
 use seedbed_explain::experiment::{Change, Variant};
 use seedbed_explain::lesson::playground_of;
 use seedbed_hosts::Nodes;
 use seedbed_model::catalog;
+use seedbed_play::{Exercise, Play};
 use seedbed_session::{Keep, Session};
 use seedbed_view::view::MainPicture;
 
@@ -79,8 +82,10 @@ pub struct Host {
     pub(crate) handover: Option<Handover>,
     /// The entry of the catalog that the user chose, if it is a command and not a scenario.
     pub chosen_command: Option<String>,
-    /// The names of the catalog's lessons whose answers have been shown, in that order.
-    pub finished_lessons: Vec<String>,
+    /// The *find* exercise that the open run belongs to, which the play screen grades.
+    pub exercise: Option<Arc<Exercise>>,
+    /// The cluster or engine of the play screen.
+    play: Option<Play>,
 }
 
 impl Host {
@@ -102,7 +107,8 @@ impl Host {
             inputs: VecDeque::new(),
             handover: None,
             chosen_command: None,
-            finished_lessons: Vec::new(),
+            exercise: None,
+            play: None,
         }
     }
 
@@ -130,9 +136,7 @@ impl Host {
         let session = self.opener.open(&variant, seed, Keep::Everything);
         let reply = Reply::Opened(variant, runs::plain_view(&session));
         self.take(Message::Replaced(session, reply));
-        // The tour is about the lesson.
-        let wants_panels = self.opens_panels || self.model.preferences.panels.is_some();
-        if wants_panels && self.model.tour.is_none() {
+        if self.opens_panels || self.model.preferences.panels.is_some() {
             crate::update::show_panels(&mut self.model);
         }
         self.refresh();
@@ -159,6 +163,13 @@ impl Host {
         let _ = self.poll();
     }
 
+    /// Runs a command for which a web page has a button.
+    pub(crate) fn run(&mut self, command: crate::model::Command) {
+        self.effects
+            .extend(crate::update::perform(&mut self.model, command));
+        let _ = self.poll();
+    }
+
     /// Changes the size of the screen immediately.
     pub fn resize(&mut self, size: Size) {
         self.model.size = size;
@@ -169,6 +180,7 @@ impl Host {
     pub fn send(&mut self, input: Input) -> Flow {
         match (input, self.inputs.back()) {
             (Input::Key(Key::Ctrl('c')), _) => return Flow::Leave,
+            (Input::Key(Key::Esc), _) if self.tasks.has(Work::Line) => self.stop(),
             (Input::Tick(_), _) if self.is_busy() || self.tasks.has(Work::Playback) => {}
             (Input::Drag(_), Some(Input::Drag(_))) => {
                 self.inputs.pop_back();
@@ -213,7 +225,12 @@ impl Host {
             if self.tasks.has(Work::Command) {
                 break;
             }
-            if self.awaits_lookahead() {
+            if self.tasks.has(Work::Line) {
+                // Without threads, the line runs here only as long as something waits for it.
+                if self.inputs.is_empty() && self.effects.is_empty() || !self.tasks.run_slices() {
+                    break;
+                }
+            } else if self.awaits_lookahead() {
                 if !self.tasks.has(Work::Lookahead) {
                     self.look_ahead(u64::MAX);
                 }
@@ -254,7 +271,10 @@ impl Host {
 
     /// Returns whether the last input is still being handled.
     pub fn is_busy(&self) -> bool {
-        self.tasks.has(Work::Command) || !self.effects.is_empty() || !self.inputs.is_empty()
+        self.tasks.has(Work::Command)
+            || self.tasks.has(Work::Line)
+            || !self.effects.is_empty()
+            || !self.inputs.is_empty()
     }
 
     /// Returns whether the screen will change without any input.
@@ -268,6 +288,7 @@ impl Host {
             self.tasks.stop(Work::Lookahead);
         }
         self.tasks.stop(Work::Command);
+        self.tasks.stop(Work::Line);
         self.effects.clear();
         self.inputs.clear();
         self.model
@@ -306,6 +327,7 @@ impl Host {
     fn take(&mut self, message: Message) {
         match message {
             Message::Reply(reply) => receive(&mut self.model, reply),
+            Message::Played(work, text) => self.attempt(|host| host.finish_line(*work, text)),
             Message::Moved(session) => {
                 let previous = self.session.replace(session);
                 self.discard(previous);
@@ -373,10 +395,10 @@ impl Host {
                 lab.focus = lab.main_panel();
                 let name = &lab.card.name;
                 if lab.is_at_answer()
-                    && !self.finished_lessons.contains(name)
+                    && !self.model.achievements.done.contains(name)
                     && catalog::find(name).is_ok()
                 {
-                    self.finished_lessons.push(name.clone());
+                    self.model.achievements.done.push(name.clone());
                 }
                 if lab.is_at_start() && lab.lesson.opening.is_none() {
                     // A fork of an external program would start its processes.
@@ -397,7 +419,7 @@ impl Host {
                 let sends = lab.snapshot.diagram.messages.iter().map(|it| it.event);
                 let labels = sends.filter_map(|it| Some((it, session.message_label(it)?)));
                 lab.lesson.labels = labels.collect();
-                // A playground has its own sizes, so it would hide the effect of a changed setting.
+                // A playground has its own sizes, so it would hide the effect of the scenario's settings.
                 let has_playground = lab.lesson.topic.picture == MainPicture::Playground
                     && lab
                         .branches

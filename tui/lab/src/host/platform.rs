@@ -59,6 +59,11 @@ pub trait Platform {
         Err(NEEDS_TERMINAL.to_owned())
     }
 
+    /// Writes a file that may exist, and keeps what that had as a backup.
+    fn replace(&self, file: &str, contents: &[u8]) -> Result<(), String> {
+        self.save(file, contents)
+    }
+
     /// Saves cells as an image under an unused file name that begins with `stem`, and returns that
     /// name.
     fn save_picture(&self, _stem: &str, _cells: &Buffer) -> Result<String, String> {

@@ -26,21 +26,23 @@ const INLINE_EVENTS_MAX: u64 = 2_500;
 /// limit exists because the trace uses memory.
 pub(super) const UNASKED_STEPS_MAX: u64 = 2_000_000;
 
-/// A factory that opens runs, with an exercise's planted bug if there is one.
+/// A factory that opens runs, with an exercise's planted bug if there is one. It hides the
+/// [`Simulation`], whose `open_changed` would link every protocol into a web page.
 #[derive(Clone, Default)]
-pub(super) struct Opener(Option<Arc<OpenWithBug>>);
-
-/// Hides the [`Simulation`], whose `open_changed` would link every protocol into a web page.
-type OpenWithBug = dyn Fn(&Variant, u64, Keep) -> Session + Send + Sync;
+pub(super) struct Opener(Option<seedbed_play::Opener>);
 
 impl Opener {
     pub(super) fn new(exercise: Option<Simulation>) -> Self {
         let Some(exercise) = exercise.filter(Simulation::has_bug) else {
             return Self(None);
         };
-        Self(Some(Arc::new(move |variant: &Variant, seed, keep| {
-            exercise.open_changed(variant.scenario().clone(), seed, keep)
+        Self(Some(Arc::new(move |scenario: &mut _, seed: Seed, keep| {
+            exercise.open_changed(scenario, seed.0, keep)
         })))
+    }
+
+    pub(super) fn for_play(&self) -> Option<seedbed_play::Opener> {
+        self.0.clone()
     }
 
     pub(super) fn has_bug(&self) -> bool {
@@ -49,7 +51,7 @@ impl Opener {
 
     pub(super) fn open(&self, variant: &Variant, seed: u64, keep: Keep) -> Session {
         match &self.0 {
-            Some(open) => open(variant, seed, keep),
+            Some(open) => open(&mut variant.scenario().clone(), Seed(seed), keep),
             None => variant.open(Seed(seed), keep),
         }
     }
@@ -87,7 +89,8 @@ impl Branching {
         }
     }
 
-    /// Edits the scenario and replays it up to the current position of `session`.
+    /// Edits the scenario, and runs it up to the current position of `session`. A fault continues from
+    /// there, whereas a setting needs a replay.
     pub(super) fn run(
         self,
         opener: &Opener,
@@ -96,7 +99,13 @@ impl Branching {
     ) -> Result<Message, String> {
         let applied = self.variant.apply(&self.change, session)?;
         let goal = applied.at.map_or(self.same_time, Goal::Time);
-        let replayed = opener.replay(&applied.variant, self.seed, goal, reporter)?;
+        let is_fault = matches!(self.change, Change::Inject(_) | Change::Lift(_));
+        let continued =
+            (is_fault && !opener.has_bug()).then(|| self.variant.continued(&applied, session));
+        let replayed = match continued.flatten() {
+            Some(run) => run,
+            None => opener.replay(&applied.variant, self.seed, goal, reporter)?,
+        };
         let moment = |run: &Session| Moment {
             at: run.now(),
             step: run.position(),

@@ -17,6 +17,8 @@ use crate::update::Reply;
 pub(super) enum Message {
     /// A reply for the model.
     Reply(Reply),
+    /// A line of the play screen that has been carried out, and the text for the prompt.
+    Played(Box<seedbed_play::Work>, String),
     /// The current run, after seeking to a different position.
     Moved(Session),
     /// A different run, together with the reply that notifies the model of the replacement.

@@ -1,15 +1,15 @@
-//! The menus that modify a run by changing its settings, faults, messages and operations.
+//! The menus that modify a run by changing its settings and faults.
 
-use seedbed_explain::experiment::{self, Change};
+use seedbed_explain::experiment::Change;
 use seedbed_model::nemesis;
-use seedbed_sim::{Direction, Fault, InFlight, LinkTarget, MessageAction, NodeId, Span};
+use seedbed_sim::{Direction, Fault, InFlight, LinkTarget, NodeId, Span};
 use seedbed_view::view::{FaultView, SettingView};
 
 use super::{Item, MenuKind, matching, typed_span};
 use crate::model::{Command, Lab};
-use crate::text::{self, Pattern};
+use crate::text::Pattern;
 
-/// The times offered for a delay or a held message, most useful first.
+/// The times offered for a delay, most useful first.
 const DELAYS_MILLIS: [u64; 5] = [100, 5, 20, 500, 2_000];
 
 pub(super) fn settings(lab: &Lab) -> Vec<Item> {
@@ -202,64 +202,4 @@ fn targets(from: NodeId, others: &[NodeId]) -> impl Iterator<Item = LinkTarget> 
         to,
         direction,
     })
-}
-
-pub(super) fn messages(lab: &Lab) -> Vec<Item> {
-    lab.view
-        .in_flight
-        .iter()
-        .enumerate()
-        .map(|(index, it)| {
-            let title = format!("{} {} → {}", it.kind, lab.name(it.from), lab.name(it.to));
-            let wait = text::short(it.arrives_at.since(lab.view.now));
-            Item::new(title, Command::Menu(MenuKind::Fate(index)))
-                .note(format!("arrives in {wait}"))
-        })
-        .collect()
-}
-
-pub(super) fn fates(index: usize, typed: &str) -> Vec<Item> {
-    let command = |action| Command::Change(Change::Message { index, action });
-    let items = vec![
-        Item::new("Deliver now", command(MessageAction::DeliverNow)),
-        Item::new("Drop", command(MessageAction::Drop)),
-    ];
-    timed(items, typed, &|span| {
-        Item::new(
-            format!("Hold for {span}"),
-            command(MessageAction::Hold(span)),
-        )
-        .detail("Or type a time, such as 35ms.")
-    })
-}
-
-pub(super) fn clients(lab: &Lab) -> Vec<Item> {
-    let scenario = lab.branches.current().variant.scenario();
-    scenario
-        .clients
-        .iter()
-        .enumerate()
-        .map(|(index, client)| {
-            let menu = MenuKind::Operation(scenario.client_id(index));
-            Item::new(&*client.name, Command::Menu(menu)).note(format!("user {}", client.user))
-        })
-        .collect()
-}
-
-pub(super) fn operations(lab: &Lab, client: NodeId, typed: &str) -> Vec<Item> {
-    let item = |command: String| {
-        Item::new(
-            command.clone(),
-            Command::Change(Change::Operation { client, command }),
-        )
-    };
-    let verb = typed.split(' ').next().unwrap_or_default();
-    let examples = experiment::operation_examples(lab.branches.current().variant.scenario())
-        .into_iter()
-        .filter(|(command, _)| command.starts_with(verb))
-        .map(|(command, meaning)| item(command).note(meaning));
-    let own = typed
-        .contains(' ')
-        .then(|| item(typed.to_owned()).note("as typed"));
-    own.into_iter().chain(examples).collect()
 }

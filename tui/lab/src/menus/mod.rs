@@ -59,14 +59,6 @@ pub enum MenuKind {
     Link(NodeId, NodeId),
     /// The choice of delay to add between a node and some other nodes.
     Delay(NodeId, Vec<NodeId>),
-    /// The messages in flight.
-    Messages,
-    /// The actions for the message with this index.
-    Fate(usize),
-    /// The list of clients.
-    Clients,
-    /// The operation for this client to perform.
-    Operation(NodeId),
     /// The time, event, step, seed or bookmark to go to.
     GoTo,
     /// The playback speed.
@@ -171,10 +163,6 @@ impl MenuKind {
                 matching(items.to_vec(), typed)
             }
             Self::Delay(node, others) => changes::delays(*node, others, typed),
-            Self::Messages => matching(changes::messages(lab), typed),
-            Self::Fate(index) => changes::fates(*index, typed),
-            Self::Clients => matching(changes::clients(lab), typed),
-            Self::Operation(client) => changes::operations(lab, *client, typed),
             Self::GoTo => navigation::destinations(lab, typed),
             Self::Speed => navigation::speeds(typed),
             Self::Panels => matching(navigation::panels(model, lab), typed),
@@ -197,15 +185,6 @@ impl MenuKind {
             Self::DelayLink => format!("Delay a link of {node}"),
             Self::Link(from, to) => format!("{} ⇄ {}", lab.name(*from), lab.name(*to)),
             Self::Delay(..) => "Add delay · choose or type a time".to_owned(),
-            Self::Messages => "Messages in flight".to_owned(),
-            Self::Fate(index) => changes::messages(lab)
-                .into_iter()
-                .nth(*index)
-                .map_or_else(String::new, |it| it.title),
-            Self::Clients => "Which client asks?".to_owned(),
-            Self::Operation(client) => {
-                format!("Ask as {} · choose or type an operation", lab.name(*client))
-            }
             Self::GoTo => "Go to · type a time such as 120ms, or a number".to_owned(),
             Self::Speed => "Virtual time per second · choose or type a time".to_owned(),
             Self::Panels => "Panels that stay on the screen".to_owned(),

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::{Origin, lesson_named};
 use crate::text::Pattern;
 
-/// The catalog screen. Its first line is the tour, unless a search is active.
+/// The catalog screen.
 #[derive(Clone, Debug, Default)]
 pub struct Catalog {
     /// Every scenario, grouped by topic.
@@ -97,13 +97,11 @@ impl Catalog {
         }
     }
 
-    /// Returns the lines that match the search, with name matches first. A `None` entry represents
-    /// the tour.
-    pub fn shown(&self) -> Vec<Option<&Entry>> {
+    /// Returns the entries that match the search, with name matches first.
+    pub fn shown(&self) -> Vec<&Entry> {
         let pattern = Pattern::new(&self.filter);
         if pattern.is_empty() {
-            let scenarios = self.entries.iter().map(Some);
-            return [None].into_iter().chain(scenarios).collect();
+            return self.entries.iter().collect();
         }
         let rank = |it: &&Entry| {
             // DDIA's second edition has other words.
@@ -125,13 +123,12 @@ impl Catalog {
                 ],
             )
         };
-        let ranked = Pattern::best_first(self.entries.iter(), rank);
-        ranked.into_iter().map(Some).collect()
+        Pattern::best_first(self.entries.iter(), rank)
     }
 
     /// Selects the scenario with this name, if it is shown.
     pub fn select(&mut self, name: &str) {
-        let is_named = |line: &Option<&Entry>| line.is_some_and(|entry| entry.name == name);
+        let is_named = |entry: &&Entry| entry.name == name;
         self.selected = self
             .shown()
             .iter()
@@ -139,8 +136,8 @@ impl Catalog {
             .unwrap_or(self.selected);
     }
 
-    /// Returns the selected scenario, or `None` if the tour is selected or nothing matches.
+    /// Returns the selected scenario, or `None` if nothing matches.
     pub fn current(&self) -> Option<&Entry> {
-        self.shown().get(self.selected).copied().flatten()
+        self.shown().get(self.selected).copied()
     }
 }

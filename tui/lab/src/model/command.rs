@@ -36,6 +36,14 @@ pub enum Command {
     Save(usize, String, seedbed_explain::experiment::SavedAs),
     /// Filters the focused panel.
     Search(String),
+    /// Types an offer at the prompt of the play screen.
+    Offer(seedbed_play::Offer),
+    /// Offers the commands for a thing on the play screen.
+    Select(seedbed_play::Thing),
+    /// Shows the play screen's picture after this many moves.
+    ShowMove(usize),
+    /// Takes the way in this row and column of the first screen.
+    Take(usize, usize),
     /// Leaves the run without further confirmation.
     Discard,
     /// Closes the menu without doing anything else.

@@ -218,11 +218,7 @@ impl Lab {
     /// Shows another branch or seed in the same layout.
     pub(crate) fn replace_run(&mut self, view: View) {
         self.keep_picture();
-        (
-            self.lesson.playback,
-            self.lesson.opening,
-            self.lesson.prompt,
-        ) = (None, None, None);
+        (self.lesson.playback, self.lesson.opening) = (None, None);
         self.node = self.node.min(view.nodes.len() - 1);
         self.view = view;
         self.outcome = None;

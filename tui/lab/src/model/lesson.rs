@@ -14,7 +14,7 @@ use seedbed_view::view::engine_run::EngineSide;
 use seedbed_view::view::values::{ValuesView, When};
 use seedbed_view::view::{ClusterView, IncidentView, MainPicture, ProtocolSection, StopView, View};
 
-use super::{Goal, Lab, Moment};
+use super::{Goal, Lab};
 use crate::figures::values::Reveal;
 use crate::layout::Size;
 use crate::panels::PanelId;
@@ -55,7 +55,6 @@ pub(crate) struct Lesson {
     pub(crate) engines: Arc<[EngineSide]>,
     /// The run's script so far, on an engine of its own, if that is the lesson's picture.
     pub(crate) playground: Option<Playground>,
-    pub(crate) prompt: Option<Prompt>,
     /// The periods and events of the whole run, which its charts show.
     pub(crate) chronicle: Option<Chronicle>,
     /// The values picture of the whole run, once the outcome is known.
@@ -86,17 +85,6 @@ pub(crate) struct EarlierAnswer {
     pub(crate) lab: Lab,
     /// The size of the screen for which its views were made.
     pub(crate) size: Size,
-}
-
-/// The prompt at which a learner types commands for the lesson's playground.
-#[derive(Clone, Debug)]
-pub(crate) struct Prompt {
-    pub(crate) playground: Playground,
-    pub(crate) text: String,
-    /// The key to which the learner has scrolled.
-    pub(crate) cursor: Option<String>,
-    pub(crate) opened_at: Moment,
-    pub(crate) is_open: bool,
 }
 
 /// A short playback from one moment to the next.
@@ -261,15 +249,10 @@ impl Lab {
         }
     }
 
-    pub(crate) fn prompt(&self) -> Option<&Prompt> {
-        self.lesson.prompt.as_ref().filter(|prompt| prompt.is_open)
-    }
-
     /// Returns the playground that is on the screen.
     pub(crate) fn shown_playground(&self) -> Option<&Playground> {
         let is_picture = self.lesson.is_shown && self.picture() == MainPicture::Playground;
-        let own = self.lesson.playground.as_ref().filter(|_| is_picture);
-        self.prompt().map(|prompt| &prompt.playground).or(own)
+        self.lesson.playground.as_ref().filter(|_| is_picture)
     }
 
     /// Returns the values picture, if it is on the screen, with the part of it that is revealed.

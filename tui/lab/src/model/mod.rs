@@ -6,18 +6,24 @@
 mod branches;
 mod catalog;
 mod command;
+mod door;
 mod lab;
 mod lesson;
 mod path;
+mod play;
 mod snapshot;
 
 pub use branches::{Branch, Branches, Fork, Origin};
 pub use catalog::{Catalog, Entry};
 pub use command::{Command, Goal, Moment};
+pub use door::{Achievements, Door};
+pub(crate) use door::{CORE_LESSONS, Way};
 pub(crate) use lab::speeds;
 pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome};
-pub(crate) use lesson::{Lesson, Opening, Playback, Prompt, Rerun, goal_of_stop};
+pub(crate) use lesson::{Lesson, Opening, Playback, Rerun, goal_of_stop};
 pub(crate) use path::lesson_named;
+pub(crate) use play::MOVE_LENGTH;
+pub use play::{PlayScreen, Playable};
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
 use ratatui::layout::Rect;
@@ -48,8 +54,12 @@ pub struct Model {
     pub overlay: Option<Overlay>,
     /// A one-line message, shown until the next key press.
     pub notice: Option<Notice>,
-    /// The current step of the tour.
-    pub tour: Option<usize>,
+    /// The play screen, which covers the run and the catalog.
+    pub play: Option<PlayScreen>,
+    /// The first screen, if the lab was opened on it.
+    pub door: Option<Door>,
+    /// The lessons and challenges that the user has finished.
+    pub achievements: Achievements,
     /// The work in progress.
     pub progress: Vec<Progress>,
     /// The draggable element on which the mouse button was pressed, if any.
@@ -93,6 +103,8 @@ pub enum Work {
     /// Executing the command for the last key press. Later key presses wait for it to finish, and
     /// Esc cancels it.
     Command,
+    /// Carrying out a line of the play screen. Later key presses wait for it, and Esc cancels it.
+    Line,
     /// Computing the next frame during playback. Any key stops it.
     Playback,
     /// Running a fork to completion to determine the [`Outcome`].
@@ -125,7 +137,9 @@ impl Model {
             lab: None,
             overlay: None,
             notice: None,
-            tour: None,
+            play: None,
+            door: None,
+            achievements: Achievements::default(),
             progress: Vec::new(),
             dragging: None,
             parent,
@@ -142,9 +156,7 @@ impl Model {
                 PageKind::Sweep => Context::Sweep,
                 _ => Context::Page,
             },
-            None if self.lab.is_none() && self.catalog.typing => Context::Filter,
-            // A playground's prompt has the keys of a menu.
-            None if self.prompt().is_some() => Context::Menu,
+            None if self.screen() == Context::Catalog && self.catalog.typing => Context::Filter,
             None => self.screen(),
         }
     }
@@ -152,17 +164,16 @@ impl Model {
     /// Returns the context of the screen beneath any overlay.
     pub fn screen(&self) -> Context {
         match self.lab {
+            _ if self.shown_play().is_some() => Context::Play,
             Some(_) => Context::Lab,
+            None if self.shown_door().is_some() => Context::Door,
             None => Context::Catalog,
         }
     }
 
-    /// Returns the prompt of a playground, if it receives the keys.
-    pub(crate) fn prompt(&self) -> Option<&Prompt> {
-        self.lab
-            .as_ref()
-            .filter(|_| self.overlay.is_none())?
-            .prompt()
+    /// Returns the play screen, unless the panels of its run cover it.
+    pub fn shown_play(&self) -> Option<&PlayScreen> {
+        self.play.as_ref().filter(|play| !play.is_covered)
     }
 
     /// Returns the open page, if any.
@@ -198,7 +209,11 @@ impl Model {
     /// Returns whether virtual time is advancing. Playback pauses while a menu or a page is open.
     pub fn is_playing(&self) -> bool {
         let advances = |lab: &Lab| lab.playing || lab.lesson.playback.is_some();
-        self.overlay.is_none() && self.lab.as_ref().is_some_and(advances)
+        let is_playing = match self.shown_play() {
+            Some(play) => play.playback.is_some(),
+            None => self.lab.as_ref().is_some_and(advances),
+        };
+        self.overlay.is_none() && is_playing
     }
 
     /// Returns the progress of the given work, or `None` if it is not running.

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use seedbed_model::catalog::{self, CATALOG};
 use seedbed_model::file::{Choice, Presentation};
 
-use super::{Model, Parent};
+use super::{CORE_LESSONS, Model};
 use crate::actions::Context;
 
 /// Returns the lesson of a scenario in the catalog.
@@ -27,8 +27,7 @@ impl Model {
                     && lab.is_at_start()
                     && lab.branches.current == 0
                     && !matches!(lab.lesson.script, Some(Err(_)))
-                    && self.context() == Context::Lab
-                    && self.tour.is_none() =>
+                    && self.context() == Context::Lab =>
             {
                 &lab.lesson.topic.lesson.choices
             }
@@ -36,22 +35,26 @@ impl Model {
         }
     }
 
-    /// Returns the name of the lesson after the open one. A page of the book leads on by itself.
+    /// Returns the name of the lesson after the open one, among the core lessons if the first screen
+    /// led there.
     pub(crate) fn next_lesson(&self) -> Option<&'static str> {
-        let lab = self
-            .lab
-            .as_ref()
-            .filter(|_| self.parent != Parent::WebPage)?;
-        let names = catalog::by_topic().map(|(_, entry)| entry.name);
-        names.skip_while(|name| *name != lab.card.name).nth(1)
+        let lab = self.lab.as_ref()?;
+        let names: Vec<&str> = match self.shown_door() {
+            Some(_) => CORE_LESSONS
+                .iter()
+                .flat_map(|(_, names)| *names)
+                .copied()
+                .collect(),
+            None => catalog::by_topic().map(|(_, entry)| entry.name).collect(),
+        };
+        names
+            .into_iter()
+            .skip_while(|name| *name != lab.card.name)
+            .nth(1)
     }
 
-    /// Returns the number of the open lesson's exercise, if this lab can start it.
+    /// Returns the number of the open lesson's exercise.
     pub(crate) fn exercise(&self) -> Option<usize> {
-        let lab = self
-            .lab
-            .as_ref()
-            .filter(|_| self.parent != Parent::WebPage)?;
-        lab.lesson.topic.lesson.exercise
+        self.lab.as_ref()?.lesson.topic.lesson.exercise
     }
 }

@@ -16,7 +16,7 @@ pub(super) const PANEL: Panel = Panel {
     title: "In flight",
     about: "The messages that will arrive next. Enter holds, drops or delivers the selected one.",
     legend: || table::legend(COLUMNS),
-    aside: |_| "M holds or drops one".to_owned(),
+    aside: |_| "o plays from here".to_owned(),
     line_count: |_, lab, _| matching(lab).len(),
     draw,
 };

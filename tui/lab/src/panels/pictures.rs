@@ -111,7 +111,7 @@ pub(super) fn add_targets(hits: Vec<(Rect, Hit)>, canvas: &mut Canvas<'_>) {
         Hit::Event(event) => Target::Event(event),
         Hit::Time(at) => Target::Command(Command::Travel(Goal::Time(at))),
         Hit::Link(from, to) => Target::Command(Command::Menu(MenuKind::Link(from, to))),
-        Hit::Message(index) => Target::Command(Command::Menu(MenuKind::Fate(index))),
+        Hit::Message(_) => crate::actions::Action::Play.into(),
     };
     canvas
         .targets

@@ -75,23 +75,14 @@ fn replica_count(lab: &Lab) -> usize {
 
 /// Draws a playground, the whole runs that a lesson compares, or else the engines as they are now.
 pub(super) fn draw(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
-    let (theme, prompt) = (canvas.theme, lab.prompt());
-    let is_plain = lab.lesson.is_shown && prompt.is_none();
+    let (theme, is_plain) = (canvas.theme, lab.lesson.is_shown);
     let detail = if is_plain {
         Detail::Lesson
     } else {
         Detail::Panel
     };
     if let Some(playground) = lab.shown_playground() {
-        let cursor = prompt.and_then(|prompt| prompt.cursor.as_deref());
-        return keys::draw(
-            theme,
-            playground.drawings(),
-            cursor,
-            detail,
-            area,
-            canvas.buffer,
-        );
+        return keys::draw(theme, playground.drawings(), detail, area, canvas.buffer);
     }
     let runs = runs::Runs {
         sides: &lab.lesson.engines,

@@ -105,19 +105,6 @@ fn a_typed_number_is_never_taken_for_another() {
 }
 
 #[test]
-fn delivering_the_late_write_brings_along_what_is_ahead_of_it() {
-    let mut driven = TestDriver::at("ddia/5-3", 15, LARGE);
-    driven
-        .type_keys("Mappend follower-1⏎⏎")
-        .shows("with 1 ahead of it")
-        .shows("✓ no anomalies");
-    driven
-        .type_keys("s")
-        .shows("✓ no anomalies")
-        .hides("has no effect");
-}
-
-#[test]
 fn a_setting_applies_from_the_start_or_forks_here() {
     let replicas = |driven: &mut TestDriver| -> Vec<String> {
         let operations = &driven.type_keys("G3").lab().snapshot.operations.items;
@@ -244,34 +231,11 @@ fn every_kind_of_fault_can_be_injected_and_healed() {
 }
 
 #[test]
-fn a_message_is_delivered_held_or_dropped() {
-    let mut driven = TestDriver::at("ddia/5-3", 120, LARGE);
-    let written =
-        |driven: &mut TestDriver, keys: &str| driven.type_keys(keys).node("follower-1").written;
-    let append = "Mappend follower-1⏎";
-    assert_eq!(written(&mut driven, "."), 0);
-    assert_eq!(written(driven.type_keys(append), "deliver⏎."), 1);
-    assert_eq!(
-        written(driven.type_keys("u").type_keys(append), "300ms⏎@400⏎"),
-        0
-    );
-    assert_eq!(written(&mut driven, "@450⏎"), 1);
-    assert_eq!(
-        written(driven.type_keys("u@120⏎").type_keys(append), "drop⏎@150⏎"),
-        0
-    );
-    assert_eq!(written(&mut driven, "u"), 1);
-}
-
-#[test]
 fn a_saved_branch_replays_to_the_same_digest_and_meets_its_expectations() {
     let mut driven = TestDriver::new("ddia/5-3", LARGE);
     driven
-        .type_keys("sA@50⏎x⏎>oput greeting hello there⏎>>oget greeting⏎>")
-        .shows("hello there");
-    driven
-        .type_keys("Mappend⏎drop⏎>:heartbeat=20ms⏎fork⏎")
-        .shows("6 changes");
+        .type_keys("sA@50⏎x⏎>>:heartbeat=20ms⏎fork⏎")
+        .shows("3 changes");
     driven.type_keys("Y").shows("needs a file");
     driven
         .type_keys("Lrmine⏎")
@@ -368,13 +332,6 @@ fn a_change_that_another_one_cancels_says_so() {
     TestDriver::at("ddia/5-3", 30, LARGE)
         .type_keys(":routing=leader⏎fork⏎:cluster.routing=sticky-follower⏎⏎")
         .shows("(until the fork at 30 ms)");
-    TestDriver::at("ddia/5-3", 14, LARGE)
-        .type_keys("Mwrite-ok⏎drop⏎")
-        .hides("has no effect")
-        .type_keys("C")
-        .shows("has no effect: no such message")
-        .type_keys("L")
-        .shows("has no effect: no such message");
 }
 
 #[test]

@@ -167,9 +167,7 @@ impl TestDriver {
         if let Some(lab) = &mut model.lab {
             lab.snapshot.digest = 0;
         }
-        let mut cells = Buffer::empty(model.size.area());
-        draw::draw_with_progress(&model, &self.host.finished_lessons, &mut cells);
-        cells
+        draw::screen(&model)
     }
 
     pub(super) fn screen(&self) -> String {

@@ -56,8 +56,14 @@ fn check_catalog(first: usize) {
         assert_eq!(lab.lesson.cures.len(), lab.card.suggestions.len(), "{name}");
         let figures = lab.branches.current().figures.as_ref().unwrap();
         let needs_cure = figures.has_violation();
-        // This lesson's stale read is its rescue, which A destroys.
-        if needs_cure && !lab.lesson.cures[&0] && name != "lag/late-on-purpose" {
+        // In the first of these, the stale read is the rescue, which A destroys. In the second, A
+        // leaves durability undecided. The third has two faults, of which A cures one.
+        let exceptions = [
+            "lag/late-on-purpose",
+            "failover/reused-keys",
+            "actors/mixed-versions",
+        ];
+        if needs_cure && !lab.lesson.cures[&0] && !exceptions.contains(&name) {
             uncured.push(name);
         }
 
@@ -321,14 +327,13 @@ fn under_load_the_diagram_follows_one_request() {
 }
 
 #[test]
-fn a_statement_needs_no_word_before_it() {
+fn a_cluster_without_keys_is_played_with_statements() {
     for (name, statement) in [
         ("rpc/charged-twice", "shop.checkout order-2"),
         ("ddia/7-8", "get a; put x 1"),
     ] {
         let mut driver = TestDriver::at(name, 1, LARGE);
-        driver.lab_mut().node = driver.lab().view.nodes.len() - 1;
-        driver.type_keys("o").type_keys(statement).type_keys("⏎");
+        driver.type_keys(&format!("oexecute {statement}⏎Z"));
         let text = driver.lab().branches.current().variant.text();
         assert!(
             text.contains(&format!("statement = \"{statement}\"")),

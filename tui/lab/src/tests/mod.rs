@@ -15,6 +15,7 @@ mod mouse;
 mod navigation;
 mod partitions_and_transactions;
 mod path;
+mod play;
 mod playback;
 mod playground;
 mod properties;

@@ -76,14 +76,9 @@ fn edges_between_panels_are_dragged() {
 }
 
 #[test]
-fn nodes_events_messages_and_lists_are_clicked_and_scrolled() {
+fn nodes_events_and_lists_are_clicked_and_scrolled() {
     let mut driven = TestDriver::at("ddia/5-3", 25, LARGE);
-    driven
-        .type_keys("77")
-        .click("append    leader → follower-2")
-        .click("append    leader → follower-2")
-        .shows("Deliver now");
-    driven.type_keys("⎋zvv").click("follower-2");
+    driven.type_keys("vv").click("follower-2");
     assert_eq!(driven.lab().selected_node().name, "follower-2");
     driven.click("115 ms").shows("Cut leader ⇄ follower-1");
     driven

@@ -1,76 +1,31 @@
-//! Tests navigation, including the tour, the catalog, panels, lists, help and quitting.
+//! Tests navigation, including the catalog, panels, lists, help and quitting.
 
 use seedbed_test_size::size;
 
 use super::{HUGE, LARGE, SMALL, TestDriver};
 use crate::actions::{Action, Context, Key, REGISTRY};
+use crate::draw;
 use crate::host::Flow;
 use crate::layout::{self, SMALLEST};
 use crate::menus::{Menu, MenuKind};
 use crate::model::Command;
 use crate::panels::{CATALOG, PanelId};
 use crate::update::Input;
-use crate::{draw, text, tour};
-
-#[test]
-#[ignore = "takes seconds; .ci/slow runs it"]
-fn the_tour_shows_what_it_says_by_its_keys_or_by_enter() {
-    for keys in ["nw1AL", "⏎⏎⏎⏎⏎"] {
-        let mut driven = TestDriver::catalog(SMALL);
-        driven.type_keys("⏎").shows("Tour 1 of 6");
-        // The first step lasts for all moments of the lesson.
-        driven
-            .type_keys(&String::from_iter([keys.chars().next().unwrap(); 3]))
-            .shows("Tour 1 of 6");
-        let seen = [
-            "reads nothing",
-            "Cause",
-            "135 ms (",
-            "violated → holds",
-            "First difference",
-        ];
-        for (key, seen) in keys.chars().zip(seen) {
-            driven.press(&[key.into()]).shows(seen);
-        }
-        driven
-            .shows("Tour 6 of 6")
-            .type_keys("⏎")
-            .shows("►   ddia/5-4");
-        assert!(driven.host.model.preferences.tour_seen);
-    }
-    for step in tour::STEPS {
-        assert!(
-            text::wrap(step.text, SMALLEST.width.into()).len() <= 2,
-            "{}",
-            step.text
-        );
-    }
-}
-
-#[test]
-#[ignore = "takes seconds; .ci/slow runs it"]
-fn the_tour_follows_a_user_who_skips_ahead_and_ends_for_one_who_goes_elsewhere() {
-    let mut driven = TestDriver::new("ddia/5-3", SMALL);
-    driven
-        .type_keys(":tour⏎nwB")
-        .shows("Tour 5 of 6")
-        .shows("violated → holds");
-    driven.type_keys("cc").hides("Tour").shows("already down");
-}
 
 #[test]
 fn a_small_catalog_shows_every_question_whole_and_then_every_title_and_suggestion() {
     let mut driven = TestDriver::catalog(SMALL);
     let entries = driven.host.model.catalog.entries.clone();
     for entry in entries.into_iter().take(size(30, usize::MAX)) {
-        driven.type_keys("j").hides(&entry.title);
-        driven.host.finished_lessons.push(entry.name.clone());
+        driven.hides(&entry.title);
+        driven.host.model.achievements.done.push(entry.name.clone());
         let screen = driven.screen().replace(['┃', '│'], " ");
         let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
         let suggested = entry.suggestions.iter().map(|it| &*it.title);
         for part in suggested.chain([entry.question(), &entry.title, "Try next"]) {
             assert!(words.contains(part), "no {part} in\n{screen}");
         }
+        driven.type_keys("j");
     }
 }
 
@@ -78,7 +33,7 @@ fn a_small_catalog_shows_every_question_whole_and_then_every_title_and_suggestio
 fn the_second_editions_word_for_partitioning_finds_its_scenarios() {
     let mut catalog = crate::model::Catalog::load();
     catalog.filter = "shard".to_owned();
-    let names = Vec::from_iter(catalog.shown().into_iter().flatten().map(|it| &*it.name));
+    let names = Vec::from_iter(catalog.shown().into_iter().map(|it| &*it.name));
     assert!(
         names.contains(&"partitions/mod-n") && !names.contains(&"ddia/5-3"),
         "{names:?}"
@@ -94,7 +49,7 @@ fn the_catalog_finds_by_words_and_opens_with_a_suggestion() {
     driven.type_keys("⎋").shows("Chapter 1");
     let entries = &driven.host.model.catalog.entries;
     let index = entries.iter().position(|it| it.name == "ddia/5-3").unwrap();
-    driven.type_keys(&"j".repeat(index + 1));
+    driven.type_keys(&"j".repeat(index));
     driven
         .type_keys("A")
         .shows("1 change: Read from the leader");
@@ -269,7 +224,7 @@ fn a_page_can_be_searched_and_keeps_its_links() {
 #[test]
 fn opening_an_operation_shows_its_whole_request_and_outcome() {
     TestDriver::at("log/statements-diverge", 100, SMALL)
-        .type_keys("oexecute SELECT * FROM orders⏎>3⏎")
+        .type_keys("oexecute SELECT * FROM orders⏎Z3⏎")
         .shows("request  execute SELECT * FROM orders")
         .shows("a table");
     TestDriver::new("leaders/calendar", SMALL)

@@ -175,7 +175,7 @@ fn the_answer_leads_to_the_next_lesson_and_the_catalog_marks_what_is_done() {
     assert_eq!(driver.lab().card.name, "ddia/5-4");
 
     driver.type_keys("q").shows("✓ ddia/5-3").shows(title);
-    assert_eq!(driver.host.finished_lessons, ["ddia/5-3"]);
+    assert_eq!(driver.host.model.achievements.done, ["ddia/5-3"]);
 }
 
 #[test]

@@ -1,7 +1,8 @@
-//! Tests of the playgrounds' prompt and pictures.
+//! Tests of the engines on the play screen.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use seedbed_play::view::Picture;
 use seedbed_sim::{Seed, Stream};
 use seedbed_test_size::size;
 use seedbed_view::view::keys::{KeysView, Part, PartKind};
@@ -9,6 +10,7 @@ use seedbed_view::view::keys::{KeysView, Part, PartKind};
 use super::lesson_steps::{answer, lesson, picture};
 use super::{LARGE, SMALL, TestDriver};
 use crate::layout::{SMALLEST, Size};
+use crate::model::PlayScreen;
 
 /// Each lesson that has a playground, and the title of its engine.
 const PLAYGROUNDS: [(&str, &str); 4] = [
@@ -25,7 +27,10 @@ const VAST: Size = Size {
 };
 
 fn drawing(driver: &TestDriver) -> &KeysView {
-    &driver.lab().shown_playground().unwrap().drawings()[0]
+    match driver.host.model.play.as_ref().map(PlayScreen::picture) {
+        Some(Picture::Engines(drawings)) => &drawings[0],
+        _ => &driver.lab().shown_playground().unwrap().drawings()[0],
+    }
 }
 
 /// Returns the rows that a reader would find in a drawing, in which the newest record of a key counts.
@@ -89,10 +94,9 @@ fn check_random_commands(index: usize, count: u64) {
         for size in [SMALLEST, SMALL, LARGE] {
             driver.host.model.size = size;
             let picture = picture(&driver);
-            assert!(
-                picture.starts_with(title) && picture.contains("\n└─"),
-                "{picture}"
-            );
+            let is_whole = picture.contains(title) && picture.contains("\n└─")
+                || picture.contains(" memtable") && picture.contains(" log ");
+            assert!(is_whole, "{picture}");
         }
         driver.host.model.size = VAST;
         let (picture, drawing) = (picture(&driver), drawing(&driver));
@@ -167,12 +171,12 @@ fn the_prompt_goes_on_from_the_lesson_and_keeps_a_mistake_for_correction() {
         .type_keys("get⏎")
         .shows("Expected `get KEY`")
         .shows("> get_");
+    driver.type_keys(" a⏎").shows("found 1");
     driver
-        .type_keys(" a⏎")
-        .shows("found 1")
-        .shows("command 16 of 16");
-    driver.type_keys("↑↑").shows("put a 1:").hides("b=2");
-    driver.type_keys("⎋").shows("Answer").hides("a=1");
+        .type_keys("↑↑")
+        .shows("> put a 1; put b 2_")
+        .hides("b=2");
+    driver.type_keys("⎋⎋").shows("Answer").hides("a=1");
     driver
         .type_keys("obeside btree; put c 3⏎")
         .shows("LSM tree · wrote")
@@ -182,10 +186,10 @@ fn the_prompt_goes_on_from_the_lesson_and_keeps_a_mistake_for_correction() {
 #[test]
 fn the_playgrounds_confirm_the_right_choices_of_their_lessons() {
     let [hash, lsm, tree, cow] = PLAYGROUNDS.map(|(name, _)| drawing(&answer(name, SMALL)).clone());
-    assert!(hash.sentence.ends_with("dropped 3 old values."), "{hash:?}");
+    assert!(hash.sentence.ends_with("dropped 3 old values"), "{hash:?}");
     assert!(
         lsm.sentence
-            .ends_with("dropped 2 old values and 1 tombstone."),
+            .ends_with("dropped 2 old values and 1 tombstone"),
         "{lsm:?}"
     );
     let pages = |parts: &[_]| {
@@ -208,7 +212,7 @@ fn the_playgrounds_confirm_the_right_choices_of_their_lessons() {
 }
 
 #[test]
-fn a_changed_setting_shows_the_runs_own_engine_and_one_operation_at_a_time() {
+fn a_changed_setting_shows_the_runs_own_engine_and_is_played_as_a_cluster() {
     let mut driver = lesson("storage/flush-and-compact", LARGE);
     driver
         .host
@@ -216,7 +220,5 @@ fn a_changed_setting_shows_the_runs_own_engine_and_one_operation_at_a_time() {
         .unwrap();
     driver.host.finish();
     driver.type_keys("nnnn").shows("memtable").hides("table 3");
-    driver
-        .type_keys("oput a 1; put b 2⏎")
-        .shows("expected one operation");
+    driver.type_keys("oput a 1; put b 2⏎").shows("b = 2");
 }

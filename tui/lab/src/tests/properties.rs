@@ -48,9 +48,9 @@ const PHRASES: &[&str] = &[
     "/zzz⏎",
     "/e⏎",
     "V⏎↓⏎↓⏎⎋",
-    "M⏎⏎",
+    "o⏎cut leader⏎←Z",
     "e↓↓↓⏎↓⏎⏎",
-    ":tour⏎",
+    "o\t⏎↑?⎋⎋⎋⎋",
 ];
 
 #[derive(Clone, Debug)]

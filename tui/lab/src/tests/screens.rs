@@ -92,8 +92,11 @@ fn failover() -> TestDriver {
 }
 
 snapshots! {
-    catalog: TestDriver::catalog(SMALL), "jj";
-    tour: TestDriver::catalog(SMALL), "⏎n";
+    catalog: TestDriver::catalog(SMALL), "j";
+    door: TestDriver::door(SMALL), "↓↓";
+    play: TestDriver::playing("play/single-leader", SMALL), "put x 1; wait 1s; put x 2; bob get x at c⏎drop ";
+    five_replicas: TestDriver::playing("play/leaderless", SMALL), "set replicas=5; put x 1; cut a b; put x 2 at c &⏎";
+    levels: TestDriver::playing("play/lsm", SMALL), "put moth 6; fill 60⏎get moth⏎";
     lab: stale_read(), "n";
     diagram: stale_read(), "n0";
     cluster: TestDriver::at("quorum/two-sites", 310, SMALL), "vv";

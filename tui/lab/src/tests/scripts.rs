@@ -123,9 +123,9 @@ fn a_typed_operation_changes_the_picture_of_an_engine() {
     let mut lab = of_catalog("storage/page-split");
     lab.type_keys("nn").shows("▏date").hides("banana");
     lab.type_keys("oput banana 1⏎").shows("▏banana=1");
-    lab.type_keys("oput berry 2⏎oput avocado 3⏎")
+    lab.type_keys("put berry 2⏎put avocado 3⏎")
         .shows("before the split");
-    lab.type_keys("odelete berry⏎").hides("▏berry");
+    lab.type_keys("delete berry⏎").hides("▏berry");
 }
 
 #[test]

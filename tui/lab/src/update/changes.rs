@@ -60,23 +60,6 @@ fn is_crash_of(fault: &Fault, wanted: NodeId) -> bool {
     matches!(fault, Fault::Crash { node } | Fault::CrashAtDiskOperation { node, .. } if *node == wanted)
 }
 
-/// Opens the menu of operations, first asking for a client if the choice is ambiguous.
-pub(super) fn operation(model: &mut Model) -> Reaction {
-    let lab = lab(model)?;
-    if lab.lesson.is_shown && lab.lesson.playground.is_some() {
-        return super::playground::open(lab);
-    }
-    let scenario = lab.branches.current().variant.scenario();
-    let selected = lab.selected_node().id;
-    let menu = match scenario.clients.len() {
-        0 => return Err("This scenario has no client.".to_owned()),
-        1 => MenuKind::Operation(scenario.client_id(0)),
-        _ if scenario.client(selected).is_some() => MenuKind::Operation(selected),
-        _ => MenuKind::Clients,
-    };
-    open_menu(model, menu)
-}
-
 /// Applies one of the scenario's suggestions. Suggestions are alternatives, so if the last change
 /// was also a suggestion, the new one replaces it.
 pub(super) fn suggestion(model: &mut Model, number: u8) -> Reaction {

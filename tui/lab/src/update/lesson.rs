@@ -4,7 +4,7 @@ use seedbed_explain::experiment::Change;
 
 use super::{Effect, NOTHING, Reaction, lab, time};
 use crate::actions::{Action, TimeAction};
-use crate::model::{Goal, Lab, Model, goal_of_stop};
+use crate::model::{Goal, Lab, Model, Parent, goal_of_stop};
 
 /// Records the choice with this number, and starts the lesson.
 pub(super) fn choose(model: &mut Model, number: u8) -> Reaction {
@@ -16,10 +16,9 @@ pub(super) fn choose(model: &mut Model, number: u8) -> Reaction {
     time::act(model, TimeAction::NextAnomaly)
 }
 
-/// Returns the effects that make a change. A changed setting answers the question again, unless the
-/// tour leads the way.
+/// Returns the effects that make a change. A changed setting answers the question again.
 pub(super) fn change(model: &mut Model, parent: usize, change: Change) -> Reaction {
-    let asks_again = matches!(change, Change::Set(_)) && model.tour.is_none();
+    let asks_again = matches!(change, Change::Set(_));
     let (lab, effect) = (lab(model)?, Effect::Change(parent, change));
     Ok(if asks_again {
         and_ask_again(lab, effect)
@@ -54,13 +53,15 @@ pub(super) fn show_subject(model: &mut Model) -> Reaction {
 pub(super) fn open_next(model: &mut Model) -> Reaction {
     let next = model.next_lesson().ok_or("No lesson follows this one.")?;
     // One key repeats a suggestion, so only other changes are worth keeping.
+    // In a web page, the browser's history leads back to them.
+    let is_in_page = model.parent == Parent::WebPage;
     let lab = lab(model)?;
     let mut unsaved = lab.branches.unsaved().into_iter();
     let is_own = |branch| {
         let mut changes = lab.branches.changes(branch).into_iter();
         changes.any(|origin| lab.card.suggestion_of(origin).is_none())
     };
-    if unsaved.any(is_own) {
+    if !is_in_page && unsaved.any(is_own) {
         return Err(
             "The next lesson would discard your changes. q leaves, and offers to save them."
                 .to_owned(),

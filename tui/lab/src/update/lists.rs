@@ -1,11 +1,11 @@
 //! Handles navigating and searching lists, and opening their lines.
 
 use super::panels::current_layout;
-use super::{Effect, NOTHING, Reaction, lab, overlays, perform, run, time};
-use crate::actions::Action;
+use super::{Effect, NOTHING, Reaction, act, lab, overlays, run, time};
+use crate::actions::{Action, Context};
 use crate::layout;
 use crate::menus::MenuKind;
-use crate::model::{Command, Lab, List, Model, Overlay, Parent};
+use crate::model::{Command, Lab, List, Model, Overlay};
 use crate::panels::{self, PanelId};
 
 /// Moves an index by `by`, keeping it within a list of `count` items.
@@ -18,6 +18,11 @@ pub(super) fn moved(index: usize, by: isize, count: usize) -> usize {
 pub(super) fn shift(model: &mut Model, by: isize) -> Reaction {
     if model.overlay.is_some() {
         return overlays::shift(model, by);
+    }
+    match model.screen() {
+        Context::Play => return NOTHING,
+        Context::Door => return super::door::shift(model, by, 0),
+        _ => {}
     }
     let (Some(layout), Some(lab)) = (current_layout(model), &model.lab) else {
         model.catalog.selected = moved(model.catalog.selected, by, model.catalog.shown().len());
@@ -82,15 +87,12 @@ pub(super) fn confirm(model: &mut Model) -> Reaction {
             NOTHING
         }
         (Some(Overlay::Page(_)), _) => overlays::follow(model, None),
-        (None, Some(lab)) if lab.is_finished() && model.parent != Parent::WebPage => {
-            perform(model, Action::NEXT_LESSON)
-        }
+        (None, Some(lab)) if lab.is_finished() => act(model, Action::NEXT_LESSON),
         (None, Some(_)) => look_closer(model),
         (None, None) => {
             model.catalog.typing = false;
             match model.catalog.shown().get(model.catalog.selected) {
-                Some(Some(entry)) => Ok(vec![Effect::Open(entry.name.clone())]),
-                Some(None) => perform(model, Action::Tour),
+                Some(entry) => Ok(vec![Effect::Open(entry.name.clone())]),
                 None => Err("No scenario matches.".to_owned()),
             }
         }
@@ -116,11 +118,6 @@ fn look_closer(model: &mut Model) -> Reaction {
             .trace
             .at(cursor)
             .map(|it| Command::Inspect(it.event)),
-        PanelId::InFlight => {
-            let messages = panels::matching_messages(lab);
-            let index = messages.get(cursor.unwrap_or(0)).or(messages.last());
-            index.map(|index| Command::Menu(MenuKind::Fate(*index)))
-        }
         _ => None,
     };
     match command {
@@ -139,6 +136,10 @@ pub(super) fn begin_search(model: &mut Model) -> Reaction {
     }
     match model.lab.as_ref().map(|lab| lab.focus) {
         None => {
+            model
+                .door
+                .iter_mut()
+                .for_each(|door| door.is_covered = true);
             model.catalog.typing = true;
             NOTHING
         }

@@ -4,12 +4,13 @@
 //! menu items, links and clicks are all mapped to [`Command`]s.
 
 mod changes;
+mod door;
 mod lesson;
 mod lists;
 mod mouse;
 mod overlays;
 mod panels;
-mod playground;
+mod play;
 mod replies;
 mod time;
 
@@ -22,16 +23,15 @@ use std::time::Duration;
 use ratatui::layout::Position;
 use seedbed_explain::experiment::Change;
 use seedbed_model::nemesis::Kind;
-use seedbed_sim::{EventId, Instant, NodeId, Span};
+use seedbed_sim::{EventId, Instant, NodeId};
 
-use crate::actions::{self, Action, Key};
+use crate::actions::{self, Action, Context, Key, PanelAction};
 use crate::layout::SMALLEST;
 use crate::menus::MenuKind;
 use crate::model::{Command, Goal, Lab, Model, Overlay, Parent, Work};
 use crate::pages::PageKind;
 use crate::panels::PanelId;
 use crate::theme::{Theme, Tint};
-use crate::tour;
 
 /// An input from the user or the clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,8 +53,16 @@ pub enum Input {
 /// A request from the interface to its host.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
-    /// Open the named scenario from the catalogue.
+    /// Open the scenario, blank cluster or challenge with this name.
     Open(String),
+    /// Open the play screen on the run as it is now.
+    PlayFromHere,
+    /// Carry out a line of the play screen.
+    Enter(String),
+    /// Take the play screen's last command back to its prompt.
+    TakeBack,
+    /// Show the play screen's run among the panels.
+    ShowPanels,
     /// Replay a branch.
     Load {
         /// The index of the branch.
@@ -103,9 +111,6 @@ pub enum Effect {
 /// The effects of an input, or a message that explains why the request cannot be carried out.
 type Reaction = Result<Vec<Effect>, String>;
 
-/// The time that a lesson gives an operation that the user has typed.
-const OPERATION_TIME: Span = Span::from_millis(20);
-
 const NOTHING: Reaction = Ok(Vec::new());
 
 /// Updates the model for an input, and returns the effects for the host to perform.
@@ -116,6 +121,7 @@ pub fn update(model: &mut Model, input: Input) -> Vec<Effect> {
     };
     if !matches!(input, Input::Tick(_)) {
         model.notice = None;
+        model.play.iter_mut().for_each(|play| play.playback = None);
     }
     let page_work = overlays::work_of_page(model);
     let reaction = match input {
@@ -124,7 +130,10 @@ pub fn update(model: &mut Model, input: Input) -> Vec<Effect> {
         Input::Click(cell) => mouse::click(model, cell, hit),
         Input::Drag(cell) => mouse::drag(model, cell),
         Input::Wheel(cell, lines) => mouse::wheel(model, cell, lines),
-        Input::Tick(passed) => time::tick(model, passed),
+        Input::Tick(passed) => match model.play.as_mut().filter(|play| !play.is_covered) {
+            Some(play) => play::tick(play, passed),
+            None => time::tick(model, passed),
+        },
     };
     let mut effects = reaction.unwrap_or_else(|why| {
         receive(model, Reply::Refused(why));
@@ -136,75 +145,57 @@ pub fn update(model: &mut Model, input: Input) -> Vec<Effect> {
     effects
 }
 
+/// Runs a command as a click on it would.
+pub(crate) fn perform(model: &mut Model, command: Command) -> Vec<Effect> {
+    model.notice = None;
+    model.play.iter_mut().for_each(|play| play.playback = None);
+    run(model, command).unwrap_or_else(|why| {
+        receive(model, Reply::Refused(why));
+        Vec::new()
+    })
+}
+
 fn press(model: &mut Model, key: Key) -> Reaction {
     let context = model.context();
-    let tour_action = model.tour.and_then(|step| tour::STEPS[step].action);
+    let is_prompt_empty =
+        context == Context::Play && model.play.iter().all(|play| play.text.is_empty());
     match (actions::lookup(context, key), key) {
         // The screen is too small to draw, so allow only quitting. The user could not see the
         // effect of any other action.
         (action, _) if !model.size.holds(SMALLEST) => Ok(Vec::from_iter(
-            (action == Some(Action::Leave)).then_some(Effect::Quit),
+            (action == Some(Action::Leave) || context == Context::Play && key == Key::Char('q'))
+                .then_some(Effect::Quit),
         )),
         // Below a question, the keys of the first panels choose an answer.
         (_, Key::Char(digit @ '1'..='4')) if !model.choices().is_empty() => {
             act(model, Action::Follow(digit as u8 - b'0'))
         }
         (Some(action), _) => act(model, action),
-        // The key that opens a playground's prompt may precede every line. No command begins with it.
-        (None, Key::Char('o')) if model.prompt().is_some_and(|it| it.text.is_empty()) => NOTHING,
+        (None, Key::Char('?')) if is_prompt_empty => act(model, Action::Help),
+        (None, Key::Char('Z')) if is_prompt_empty => act(model, Action::Panel(PanelAction::LESSON)),
         (None, Key::Char(typed)) if context.takes_text() => {
             overlays::edit_text(model, &|text| text.push(typed))
         }
-        // The key that the tour asks for works even if the user has opened or closed a page.
-        _ if tour_action.is_some_and(|it| it.key_name() == key.to_string()) => {
-            act(model, Action::Confirm)
-        }
         _ => NOTHING,
     }
 }
 
-/// Performs an action, and advances the tour if it was waiting for that action.
 fn act(model: &mut Model, action: Action) -> Reaction {
-    let Some(step) = model.tour.filter(|_| !model.context().takes_text()) else {
-        return perform(model, action);
-    };
-    let action = match (action, tour::STEPS[step].action) {
-        (Action::Back | Action::Leave, _) | (Action::Confirm, None) => return end_tour(model),
-        (Action::Confirm, Some(awaited)) => awaited,
-        _ => action,
-    };
-    // The first step lasts until the lesson has reached its answer.
-    let is_walking = action == Action::Time(actions::TimeAction::NextAnomaly)
-        && (model.lab.as_ref()).is_some_and(|it| {
-            it.lesson.is_shown && it.current_stop().map_or(0, |it| it + 2) < it.lesson.stops.len()
-        });
-    if !is_walking {
-        model.tour = tour::step_after(step, action);
-    }
-    perform(model, action)
-}
-
-fn end_tour(model: &mut Model) -> Reaction {
-    model.tour = None;
-    model.overlay = None;
-    match model.parent {
-        Parent::Catalog => {
-            // The tour's own line would start it again.
-            let shown = model.catalog.shown();
-            let toured = shown
-                .iter()
-                .position(|it| it.is_some_and(|it| it.name == tour::SCENARIO));
-            model.catalog.selected =
-                toured.map_or(model.catalog.selected, |it| (it + 1).min(shown.len() - 1));
-            run(model, Command::Discard)
-        }
-        _ => NOTHING,
-    }
-}
-
-fn perform(model: &mut Model, action: Action) -> Reaction {
+    let context = model.context();
+    // The panels of a played run lead back to its prompt.
+    let covers_play = context == Context::Lab && model.play.is_some();
     match action {
-        _ if model.prompt().is_some() => playground::act(model, action),
+        _ if context == Context::Play => play::act(model, action),
+        Action::Play | Action::Leave | Action::Panel(PanelAction::LESSON)
+            if covers_play && !has_changes_to_lose(model) =>
+        {
+            play::uncover(model)
+        }
+        Action::Play if covers_play => overlays::open_menu(model, MenuKind::Leave),
+        Action::Confirm if context == Context::Door => {
+            door::take(model, model.selected_way(&model.ways()))
+        }
+        Action::Vary(by) if context == Context::Door => door::shift(model, 0, by.into()),
         Action::Time(action) => time::act(model, action),
         Action::Fault(action) => changes::fault(model, action),
         Action::Panel(action) => panels::act(model, action),
@@ -222,11 +213,8 @@ fn perform(model: &mut Model, action: Action) -> Reaction {
         Action::Setting => overlays::open_menu(model, MenuKind::Settings),
         Action::Rename => overlays::open_branch_menu(model, MenuKind::Rename),
         Action::Save => overlays::open_branch_menu(model, MenuKind::Save),
-        Action::Message if lab(model)?.view.in_flight.is_empty() => {
-            Err("No message is in flight.".to_owned())
-        }
-        Action::Message => overlays::open_menu(model, MenuKind::Messages),
-        Action::Operation => changes::operation(model),
+        Action::Play => Ok(vec![Effect::PlayFromHere]),
+        Action::Complete(_) => NOTHING,
         Action::Suggestion(number) => changes::suggestion(model, number),
         Action::Undo => changes::undo(lab(model)?),
         Action::Redo => changes::redo(lab(model)?),
@@ -259,7 +247,6 @@ fn perform(model: &mut Model, action: Action) -> Reaction {
             model.notify(Tint::Strong, format!("Theme: {}.", model.theme));
             NOTHING
         }
-        Action::Tour => start_tour(model),
         Action::Back => back(model),
         Action::Leave if has_changes_to_lose(model) => overlays::open_menu(model, MenuKind::Leave),
         Action::Leave => run(model, Command::Discard),
@@ -289,14 +276,8 @@ fn run(model: &mut Model, command: Command) -> Reaction {
         Command::Do(action) => return act(model, action),
         Command::Menu(kind) => return overlays::open_menu(model, kind),
         Command::Change(change) => {
-            let lab = lab(model)?;
-            // A lesson goes on to the effect of a typed operation.
-            let is_typed = lab.lesson.is_shown && matches!(change, Change::Operation { .. });
-            let later = is_typed.then(|| Effect::Travel(Goal::Time(lab.view.now + OPERATION_TIME)));
-            let parent = lab.branches.current;
-            let mut effects = lesson::change(model, parent, change)?;
-            effects.extend(later);
-            return Ok(effects);
+            let parent = lab(model)?.branches.current;
+            return lesson::change(model, parent, change);
         }
         Command::Travel(goal) => return time::travel(lab(model)?, goal),
         Command::ShowEvent(event, caption) => return time::show_event(model, event, caption),
@@ -307,6 +288,11 @@ fn run(model: &mut Model, command: Command) -> Reaction {
         Command::Save(branch, file, form) => return Ok(vec![Effect::Save(branch, file, form)]),
         Command::Search(filter) => return lists::search(lab(model)?, filter),
         Command::Refuse(why) => return Err(why),
+        Command::Offer(offer) => return play::take_offer(model, &offer),
+        Command::Select(thing) => return play::select(model, thing),
+        Command::ShowMove(count) => return play::show_move(model, count),
+        Command::Take(row, column) => return door::take(model, (row, column)),
+        Command::Discard if model.play.is_some() => return play::uncover(model),
         Command::Discard if model.parent == Parent::Catalog && model.lab.is_some() => {
             model.lab = None;
             return Ok(vec![Effect::Close]);
@@ -341,6 +327,7 @@ fn back(model: &mut Model) -> Reaction {
         (None, Some(_)) => {
             if !panels::step_out(model) {
                 return match model.parent {
+                    _ if model.play.is_some() => act(model, Action::Leave),
                     Parent::WebPage => Ok(vec![Effect::Quit]),
                     _ => overlays::open_menu(model, MenuKind::Leave),
                 };
@@ -350,20 +337,12 @@ fn back(model: &mut Model) -> Reaction {
             model.catalog.typing = false;
             return overlays::edit_text(model, &String::clear);
         }
-        (None, None) => return Ok(vec![Effect::Quit]),
+        (None, None) => match model.door.as_mut().filter(|door| door.is_covered) {
+            Some(door) => door.is_covered = false,
+            None => return Ok(vec![Effect::Quit]),
+        },
     }
     NOTHING
-}
-
-fn start_tour(model: &mut Model) -> Reaction {
-    if has_changes_to_lose(model) {
-        return Err(
-            "The tour opens another run. Save your branches or leave this run first.".to_owned(),
-        );
-    }
-    model.tour = Some(0);
-    model.preferences.tour_seen = true;
-    Ok(vec![Effect::Open(tour::SCENARIO.to_owned())])
 }
 
 fn has_changes_to_lose(model: &Model) -> bool {

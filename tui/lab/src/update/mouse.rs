@@ -52,7 +52,8 @@ pub(super) fn target_at(model: &Model, cell: Position) -> Option<(Rect, Target)>
 }
 
 fn focus_under(model: &mut Model, cell: Position) {
-    let panel = current_layout(model).and_then(|layout| layout.at(cell));
+    let layout = current_layout(model).filter(|_| model.shown_play().is_none());
+    let panel = layout.and_then(|layout| layout.at(cell));
     if let (Some(panel), Some(lab), None) = (panel, &mut model.lab, &model.overlay) {
         lab.focus = panel;
     }

@@ -58,12 +58,8 @@ pub(super) fn edit_text(model: &mut Model, edit: &dyn Fn(&mut String)) -> Reacti
     } else if let Some(Overlay::Page(page)) = &mut model.overlay {
         edit(&mut page.filter);
         (page.scroll, page.selected) = (0, 0);
-    } else if let Some(prompt) = model
-        .lab
-        .as_mut()
-        .and_then(|lab| lab.lesson.prompt.as_mut())
-    {
-        edit(&mut prompt.text);
+    } else if let Some(play) = &mut model.play {
+        super::play::edit(play, edit);
     } else {
         edit(&mut model.catalog.filter);
         model.catalog.selected = 0;

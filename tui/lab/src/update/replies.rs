@@ -18,6 +18,8 @@ use crate::theme::Tint;
 pub enum Reply {
     /// A scenario was opened.
     Opened(Variant, Box<View>),
+    /// A line was carried out: the new view, all commands so far, and the text for the prompt.
+    Played(Box<seedbed_play::view::PlayView>, Vec<String>, String),
     /// The branch with this index was replayed.
     Loaded(usize, Box<View>),
     /// A change created a new branch.
@@ -58,6 +60,11 @@ pub fn receive(model: &mut Model, reply: Reply) {
             let mut lab = Lab::new(variant, *view);
             lab.focus = crate::layout::first_panel(model, &lab);
             (model.lab, model.overlay) = (Some(lab), None);
+        }
+        (Reply::Played(view, commands, text), _) => {
+            if let Some(screen) = &mut model.play {
+                super::play::played(screen, *view, commands, text);
+            }
         }
         (_, None) => {}
         (Reply::Loaded(branch, view), Some(lab)) => {

@@ -107,6 +107,7 @@ pub(super) fn lab(
         env,
         scenario_exercise(folder, exercise)?,
         simulation,
+        (run.variant() == Variant::Main).then_some(&*folder.answer_path(exercise)),
         run.seed.or_default(),
         at,
     )

@@ -43,6 +43,18 @@ impl Platform for Desktop {
             .map_err(|error| format!("{error:#}"))
     }
 
+    fn replace(&self, file: &str, contents: &[u8]) -> Result<(), String> {
+        // The first backup has the user's own work.
+        let backup = format!("{file}.bak");
+        if !Path::new(&backup).exists() {
+            std::fs::copy(file, &backup)
+                .map_err(|error| format!("Can't write {backup}: {error}."))?;
+        }
+        OutputFile::new(Path::new(file), true)
+            .and_then(|file| file.write(|out| out.write_all(contents)))
+            .map_err(|error| format!("{error:#}"))
+    }
+
     fn save_picture(&self, stem: &str, cells: &Buffer) -> Result<String, String> {
         #[cfg(feature = "png")]
         let (extension, image) = ("png", picture::png(cells));

@@ -5,6 +5,7 @@ mod desktop;
 pub(super) mod lesson;
 pub(super) mod lesson_picture;
 mod plain;
+pub(super) mod play;
 mod preferences_file;
 mod progress_file;
 pub(super) mod recorded;
@@ -15,10 +16,11 @@ pub use desktop::Desktop;
 pub(super) use terminal::Screen;
 
 use std::io::{self, IsTerminal};
+use std::path::Path;
 
 use anyhow::{Error, ensure};
 use clap::Args;
-use seedbed_course::{Exercise, Simulation};
+use seedbed_course::{Exercise, Kind, Simulation};
 use seedbed_explain::experiment::Variant;
 use seedbed_model::file;
 use seedbed_sim::{Instant, Span};
@@ -31,10 +33,9 @@ use crate::crash;
 use seedbed_lab::actions::Action;
 use seedbed_lab::host::{Headless, Host};
 use seedbed_lab::layout::{SMALLEST, Size};
-use seedbed_lab::model::{Catalog, Goal, Model, Parent};
+use seedbed_lab::model::{Catalog, Door, Goal, Model, Parent, Playable};
 use seedbed_lab::text::parse_span;
 use seedbed_lab::theme::{Theme, Tint};
-use seedbed_lab::tour;
 use seedbed_lab::update::Input;
 
 const EXAMPLES: &str = "Examples:
@@ -43,7 +44,7 @@ const EXAMPLES: &str = "Examples:
   seedbed explore ddia/5-3 --set routing=leader
   seedbed explore ddia/5-3 --plain
 
-Press ? in the lab to list all keys.";
+Press ? in the lab to list its keys.";
 
 #[derive(Args, Default)]
 #[command(after_help = EXAMPLES)]
@@ -66,13 +67,18 @@ pub(super) struct Options {
     pub(super) replay: ReplayArgs,
 }
 
-/// Opens the catalog, as `seedbed` does without a command. The first launch starts with the tour.
+/// Opens the first screen, as `seedbed` does without a command. The first launch starts with the first
+/// challenge.
 pub(super) fn browse(env: &Environment) -> anyhow::Result<()> {
     let (mut host, file) = start(env, None, Parent::Catalog)?;
-    host.model.catalog = Catalog::load();
+    (host.model.catalog, host.model.door) = (Catalog::load(), Some(Door::default()));
     commands::add_to(&mut host.model.catalog, env.program());
-    if !host.model.preferences.tour_seen {
-        let _ = host.send(Input::Do(Action::Tour));
+    if !std::mem::replace(&mut host.model.preferences.tour_seen, true) {
+        host.open_playable(
+            Playable::Challenge(seedbed_play::CHALLENGES[0].clone()),
+            &[],
+            1,
+        )?;
     }
     terminal::run(host, file)
 }
@@ -102,36 +108,51 @@ pub(super) fn explore(env: &Environment, options: &Options) -> anyhow::Result<()
             Tint::Accent,
             "This protocol's runs do not repeat, so rewinding and Why are unreliable.",
         );
-    } else if !host.model.preferences.tour_seen {
-        if (argument, seed, options.at) == (tour::SCENARIO, 1, None)
-            && options.settings.set.is_empty()
-        {
-            let _ = host.send(Input::Do(Action::Tour));
-        } else {
-            host.model.notify(
-                Tint::Accent,
-                "New here? Type :tour and press Enter for a one-minute tour.",
-            );
-        }
     }
     terminal::run(host, file)
 }
 
-/// Opens an exercise in the lab, for `seedbed course lab`.
+/// Opens an exercise in the lab, for `seedbed course lab`. With an `answer_path`, the play screen grades
+/// a *find* exercise and writes its answer there. An answer without steps opens on that screen.
 pub(super) fn explore_exercise(
     env: &Environment,
     exercise: &Exercise,
     simulation: Simulation,
+    answer_path: Option<&Path>,
+    seed: u64,
+    at: Option<Span>,
+) -> anyhow::Result<()> {
+    let (mut host, file) = start(env, None, Parent::Shell)?;
+    open_exercise(&mut host, exercise, simulation, answer_path, seed, at)?;
+    terminal::run(host, file)
+}
+
+fn open_exercise(
+    host: &mut Host,
+    exercise: &Exercise,
+    simulation: Simulation,
+    answer_path: Option<&Path>,
     seed: u64,
     at: Option<Span>,
 ) -> anyhow::Result<()> {
     let variant = variant_of(exercise, &simulation)?;
-    let (mut host, file) = start(env, None, Parent::Shell)?;
-    host.open(variant, seed, Some(simulation));
-    if let Some(at) = at {
-        host.seek(Goal::Time(Instant::ZERO + at));
+    let mut is_untouched = false;
+    if let Some(path) = answer_path.filter(|_| exercise.kind == Kind::Find) {
+        host.exercise = Some(play::graded(exercise, &simulation, path)?.into());
+        let (given, own) = (
+            file::parse(&exercise.slug, &exercise.skeleton())?,
+            simulation.scenario(),
+        );
+        is_untouched = (&given.steps, &given.faults, &given.messages)
+            == (&own.steps, &own.faults, &own.messages);
     }
-    terminal::run(host, file)
+    host.open(variant, seed, Some(simulation));
+    match at {
+        Some(at) => host.seek(Goal::Time(Instant::ZERO + at)),
+        None if is_untouched => _ = host.send(Input::Do(Action::Play)),
+        None => {}
+    }
+    Ok(())
 }
 
 /// Converts an exercise's scenario to text that the lab can edit, with the task shown on its card.
@@ -160,8 +181,17 @@ pub(super) fn model_after_keys(
     size: Size,
     keys: &str,
 ) -> anyhow::Result<Model> {
-    let mut host = headless(read(env, &run.scenario.name)?, run.seed, size);
-    host.seek(at.map_or(Goal::End, |at| Goal::Time(Instant::ZERO + at)));
+    let mut host;
+    if let Some(playable) = Playable::find(&run.scenario.name) {
+        host = Host::new(
+            Model::new(size, Theme::Dark, Parent::Shell),
+            Box::new(Headless),
+        );
+        host.open_playable(playable, &[], run.seed.or_default())?;
+    } else {
+        host = headless(read(env, &run.scenario.name)?, run.seed, size);
+        host.seek(at.map_or(Goal::End, |at| Goal::Time(Instant::ZERO + at)));
+    }
     host.model.notice = None;
     host.press(keys).map_err(Error::msg)?;
     host.finish();
@@ -278,6 +308,47 @@ mod tests {
                 exercise.folder()
             );
         }
+    }
+
+    #[test]
+    fn a_find_exercise_is_solved_by_hand_and_its_answer_is_written() {
+        let exercise = course::lookup("half-quorum").unwrap();
+        let (folder, skeleton) = (tempfile::tempdir().unwrap(), exercise.skeleton());
+        let path = folder.path().join("scenario.toml");
+        std::fs::write(&path, &skeleton).unwrap();
+        let answer = |text| Answer {
+            file: "scenario.toml",
+            text,
+        };
+        let simulation = exercise
+            .simulation(answer(&skeleton), course::Variant::Main)
+            .unwrap();
+        let mut host = Host::new(
+            Model::new(SMALLEST, Theme::Mono, Parent::Shell),
+            Box::new(Desktop),
+        );
+        open_exercise(&mut host, exercise, simulation, Some(&path), 1, None).unwrap();
+        host.enter("cut ann replica-1 replica-2 | bob replica-3 replica-4; put x 1; bob get x");
+        while host.is_busy() {
+            std::thread::park_timeout(std::time::Duration::from_millis(10));
+            let _ = host.poll();
+        }
+        let view = host.model.play.unwrap().view;
+        assert!(view.is_won, "{:?}", view.note);
+        assert!(
+            !view.turns[2].result.words.contains("from replica-2"),
+            "{}",
+            view.turns[2].result
+        );
+        let written = std::fs::read_to_string(&path).unwrap();
+        assert_eq!(
+            exercise.grade(answer(&written), &|_| ()).unwrap().status,
+            course::Status::Passed
+        );
+        assert_eq!(
+            std::fs::read_to_string(path.with_extension("toml.bak")).unwrap(),
+            skeleton
+        );
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Stores the names of the finished lessons in `lessons.json`, beside `lab.toml`.
+//! Stores the finished lessons and challenges in `lessons.json`, beside `lab.toml`.
 //!
 //! Progress is a convenience, so no problem with the file stops the lab.
 
@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::ensure;
+use seedbed_lab::model::Achievements;
 use seedbed_text::encoding;
 use serde::{Deserialize, Serialize};
 
@@ -16,37 +17,37 @@ const VERSION: u32 = 1;
 #[derive(Default, Serialize, Deserialize)]
 struct Contents {
     version: u32,
-    /// The lessons in the order in which they were finished.
-    #[serde(default)]
-    done: Vec<String>,
+    #[serde(flatten)]
+    achievements: Achievements,
 }
 
 pub(super) struct ProgressFile {
     path: Option<PathBuf>,
-    /// The number of finished lessons when the file was last read or written.
-    stored_count: usize,
+    /// What was finished when the file was last read or written.
+    stored: Achievements,
 }
 
 impl ProgressFile {
-    /// Returns the file beside `preferences`, and its lessons. A missing or damaged file has none.
-    pub(super) fn read(preferences: Option<PathBuf>) -> (Self, Vec<String>) {
+    /// Returns the file beside `preferences`, and what it lists. A missing or damaged file lists nothing.
+    pub(super) fn read(preferences: Option<PathBuf>) -> (Self, Achievements) {
         let path = preferences.map(|path| path.with_file_name("lessons.json"));
-        let mut file = Self {
-            path,
-            stored_count: 0,
-        };
-        let done = file.path.as_deref().and_then(|path| load(path).ok());
-        let done = done.unwrap_or_default().done;
-        file.stored_count = done.len();
-        (file, done)
+        let contents = path.as_deref().and_then(|path| load(path).ok());
+        let stored = contents.unwrap_or_default().achievements;
+        (
+            Self {
+                path,
+                stored: stored.clone(),
+            },
+            stored,
+        )
     }
 
-    /// Adds the newly finished lessons, and keeps those of another lab. A failed write is not retried.
-    pub(super) fn store(&mut self, done: &[String]) -> anyhow::Result<()> {
-        let is_new = std::mem::replace(&mut self.stored_count, done.len()) < done.len();
-        let Some(path) = self.path.as_ref().filter(|_| is_new) else {
+    /// Adds what is newly finished, and keeps what another lab has added. A failed write is not retried.
+    pub(super) fn store(&mut self, finished: &Achievements) -> anyhow::Result<()> {
+        let Some(path) = self.path.as_ref().filter(|_| self.stored != *finished) else {
             return Ok(());
         };
+        self.stored.clone_from(finished);
         output::locked(path, || {
             let mut contents = load(path)?;
             ensure!(
@@ -55,8 +56,13 @@ impl ProgressFile {
                 path.display()
             );
             contents.version = VERSION;
-            contents.done.retain(|name| !done.contains(name));
-            contents.done.extend_from_slice(done);
+            let merged = &mut contents.achievements;
+            merged.done.retain(|name| !finished.done.contains(name));
+            merged.done.extend_from_slice(&finished.done);
+            finished
+                .won
+                .iter()
+                .for_each(|(name, moves)| merged.win(name, *moves));
             let json = serde_json::to_string(&contents)?;
             OutputFile::new(path, true)?.write(|out| writeln!(out, "{json}"))
         })
@@ -83,7 +89,7 @@ mod tests {
             .join("../tests/data/released/5349910c/config/lab.toml");
         let file = PreferencesFile::read(Some(path.clone())).unwrap();
         assert!(file.preferences().tour_seen);
-        assert_eq!(ProgressFile::read(Some(path)).1, ["ddia/5-4"]);
+        assert_eq!(ProgressFile::read(Some(path)).1.done, ["ddia/5-4"]);
     }
 
     #[test]
@@ -91,19 +97,24 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("new/lessons.json");
         let read = || ProgressFile::read(Some(folder.path().join("new/lab.toml")));
-        let names = |names: &[&str]| Vec::from_iter(names.iter().map(ToString::to_string));
+        let names = |names: &[&str]| Achievements {
+            done: names.iter().map(ToString::to_string).collect(),
+            won: [("own-write".to_owned(), names.len())].into(),
+        };
 
         let ((mut first, done), (mut second, _)) = (read(), read());
-        assert!(done.is_empty());
+        assert!(done == Achievements::default());
         first.store(&names(&["a"])).unwrap();
         second.store(&names(&["b"])).unwrap();
-        assert_eq!(read().1, ["a", "b"]);
+        assert_eq!(read().1.done, ["a", "b"]);
+        second.store(&names(&["b", "c"])).unwrap();
+        assert_eq!(read().1.won["own-write"], 1);
 
         fs::write(&path, b"{\"version\": 1, \"do\xff").unwrap();
         let (mut file, done) = read();
-        assert!(done.is_empty());
+        assert!(done == Achievements::default());
         file.store(&names(&["c"])).unwrap();
-        assert_eq!(read().1, ["c"]);
+        assert_eq!(read().1.done, ["c"]);
 
         let later = r#"{"version": 2, "done": ["d"], "more": 1}"#;
         fs::write(&path, later).unwrap();

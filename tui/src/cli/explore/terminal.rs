@@ -24,7 +24,7 @@ use crate::cli::output::tell;
 use crate::cli::signals;
 use crate::crash;
 use seedbed_lab::actions::Key;
-use seedbed_lab::draw::draw_with_progress;
+use seedbed_lab::draw::draw;
 use seedbed_lab::host::{Flow, Host};
 use seedbed_lab::layout::Size;
 use seedbed_lab::model::Work;
@@ -73,8 +73,8 @@ impl Drop for Screen {
 /// Shows the lab in the terminal until the user quits.
 pub(super) fn run(mut host: Host, mut file: PreferencesFile) -> anyhow::Result<()> {
     let mut progress;
-    (progress, host.finished_lessons) = ProgressFile::read(preferences_file::default_path());
-    if let Some(latest) = host.finished_lessons.last() {
+    (progress, host.model.achievements) = ProgressFile::read(preferences_file::default_path());
+    if let Some(latest) = host.model.achievements.done.last() {
         host.model.catalog.select(latest);
     }
     if rescue::earlier().is_some() {
@@ -122,7 +122,7 @@ fn event_loop(
         }
         crash::watch_lab(host.model.lab.as_ref());
         rescue::watch(host.model.lab.as_ref());
-        if let Err(error) = progress.store(&host.finished_lessons) {
+        if let Err(error) = progress.store(&host.model.achievements) {
             let text = format!("× Your progress was not saved: {error:#}");
             host.model.notify(Tint::Doubtful, text);
         }
@@ -130,7 +130,7 @@ fn event_loop(
             // The terminal may have been resized before the resize event arrives.
             let (width, height) = (frame.area().width, frame.area().height);
             host.resize(Size { width, height });
-            draw_with_progress(&host.model, &host.finished_lessons, frame.buffer_mut());
+            draw(&host.model, frame.buffer_mut());
         })?;
         shows_progress = host.is_busy();
         let wait = if shows_progress {

@@ -9,7 +9,7 @@ fn an_unknown_field() {
     small.toml:2:1: error: the scenario has no field `titel`
       |
     2 | titel = "Small"
-      | ^^^^^ expected `schema`, `title`, `chapter`, `teaches`, `try`, `question`, `shows`, `keys`, `setting`, `situation`, `answer`, `subject`, `beside`, `exercise`, `duration`, `settle`, `events_max`, `pending_max`, `seed`, `cluster`, `node`, `partition`, `service`, `switchover` or 13 others
+      | ^^^^^ expected `schema`, `title`, `chapter`, `teaches`, `try`, `question`, `shows`, `keys`, `setting`, `rule`, `situation`, `answer`, `subject`, `beside`, `exercise`, `duration`, `settle`, `events_max`, `pending_max`, `seed`, `cluster`, `node`, `partition`, `service` or 14 others
       |
       = help: did you mean `title`?
     "#);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use seedbed_storage::{EngineKind, Piece, Structure};
-use seedbed_view::view::keys::{Part, PartKind, Record};
+use seedbed_view::view::keys::{Part, PartKind, Record, SortedRun, Visit};
 use seedbed_view::view::marks::{Mark, Sign};
 
 use super::KeyWords;
@@ -46,7 +46,7 @@ pub fn parts(
                 ..page(piece, spelling)
             }))
         }
-        _ => tables(pieces, wanted, spelling),
+        _ => tables(pieces, structure, wanted, spelling),
     }
 }
 
@@ -105,7 +105,12 @@ fn segments(pieces: &[Piece], spelling: Spelling) -> Vec<Part> {
     parts
 }
 
-fn tables(pieces: &[Piece], mut wanted: Option<&[u8]>, spelling: Spelling) -> Vec<Part> {
+fn tables(
+    pieces: &[Piece],
+    structure: &Structure,
+    mut wanted: Option<&[u8]>,
+    spelling: Spelling,
+) -> Vec<Part> {
     let mut parts = Vec::new();
     for piece in pieces {
         let kind = if piece.index.is_empty() {
@@ -114,7 +119,9 @@ fn tables(pieces: &[Piece], mut wanted: Option<&[u8]>, spelling: Spelling) -> Ve
             PartKind::Table
         };
         let mut part = part(kind, piece, spelling);
-        part.remark = wanted.and_then(|key| lookup(piece, key));
+        part.run = sorted_run(structure, piece.number).filter(|_| kind == PartKind::Table);
+        part.visit = wanted.and_then(|key| lookup(piece, key));
+        part.remark = part.visit.map(|visit| remark(visit, piece.index.len()));
         // A get ends at the newest record of its key.
         wanted = wanted.filter(|key| piece.records.iter().all(|stored| stored.key != key));
         parts.push(part);
@@ -123,22 +130,50 @@ fn tables(pieces: &[Piece], mut wanted: Option<&[u8]>, spelling: Spelling) -> Ve
     parts
 }
 
-/// Says what a get finds in a memtable or a table, unless the table's range rules the key out.
-fn lookup(piece: &Piece, key: &[u8]) -> Option<Mark> {
-    let is_found = piece.records.iter().any(|stored| stored.key == key);
-    let block = piece.index.partition_point(|limit| *limit < key) + 1;
-    let place = format!(
-        "the sparse index leads to block {block} of {}",
-        piece.index.len()
-    );
-    Some(match piece.passes_filter {
-        _ if piece.index.is_empty() && is_found => Sign::Protection.mark("found in memory"),
-        _ if piece.index.is_empty() => Sign::Routine.mark("↓ not here"),
-        _ if is_found => Sign::Protection.mark(format!("found: {place}")),
-        _ if key < piece.records.first()?.key || key > piece.records.last()?.key => return None,
-        Some(false) => Sign::Routine.mark("↓ the Bloom filter says no, so no block is read"),
-        _ => Sign::Routine.mark(format!("↓ {place}, which lacks the key")),
+fn sorted_run(structure: &Structure, table: u64) -> Option<SortedRun> {
+    let Structure::Lsm(tree) = structure else {
+        return None;
+    };
+    tree.levels.iter().find_map(|level| {
+        let mut runs = level.runs.iter();
+        let index = runs.position(|run| run.iter().any(|other| other.id == table))?;
+        Some(SortedRun {
+            level: level.level,
+            index,
+        })
     })
+}
+
+/// Returns what a get finds in a memtable or a table, unless the table's range rules the key out.
+fn lookup(piece: &Piece, key: &[u8]) -> Option<Visit> {
+    let block = piece.index.partition_point(|limit| *limit < key);
+    Some(match piece.passes_filter {
+        _ if piece.records.iter().any(|stored| stored.key == key) => Visit::Found(block),
+        _ if piece.index.is_empty() => Visit::Missed(0),
+        _ if key < piece.records.first()?.key || key > piece.records.last()?.key => return None,
+        Some(false) => Visit::Filtered,
+        _ => Visit::Missed(block),
+    })
+}
+
+/// Describes the visit of a get. A memtable has no blocks.
+fn remark(visit: Visit, block_count: usize) -> Mark {
+    let place = |block: usize| {
+        format!(
+            "the sparse index leads to block {} of {block_count}",
+            block + 1
+        )
+    };
+    match visit {
+        Visit::Found(_) if block_count == 0 => Sign::Protection.mark("found in memory"),
+        Visit::Found(block) => Sign::Protection.mark(format!("found: {}", place(block))),
+        Visit::Missed(_) if block_count == 0 => Sign::Routine.mark("↓ not here"),
+        Visit::Missed(block) => {
+            Sign::Routine.mark(format!("↓ {}, which lacks the key", place(block)))
+        }
+        Visit::Filtered => Sign::Routine.mark("↓ the Bloom filter says no, so no block is read"),
+        Visit::Scanned(..) => unreachable!("a get scans nothing"),
+    }
 }
 
 /// Notes the tombstones, and the records that newer ones hide.

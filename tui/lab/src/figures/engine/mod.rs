@@ -82,14 +82,9 @@ impl Engines<'_> {
                 .as_ref()
                 .and_then(|inside| inside.keys.as_ref())
             {
-                Some(view) => keys::draw(
-                    theme,
-                    std::slice::from_ref(view),
-                    None,
-                    self.detail,
-                    area,
-                    buffer,
-                ),
+                Some(view) => {
+                    keys::draw(theme, std::slice::from_ref(view), self.detail, area, buffer)
+                }
                 None => self.draw_one(&mut Canvas::new(theme, area, buffer), store),
             }
         }

@@ -10,6 +10,7 @@
 //!   put grape 11: a merge …           the sentence
 //! ```
 
+mod levels;
 mod rows;
 mod tree;
 
@@ -24,29 +25,57 @@ use crate::figures::canvas::{Canvas, point};
 use crate::text;
 use crate::theme::{Theme, Tint};
 
-/// Draws engines side by side. Each scrolls to the key at the `cursor`, or else to its own focus.
+/// Draws engines side by side, each with its command and what that did.
 pub(crate) fn draw(
     theme: Theme,
     drawings: &[KeysView],
-    cursor: Option<&str>,
     detail: Detail,
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let step = ((area.width + 2) / drawings.len() as u16).max(2);
-    for (index, drawing) in (0..).zip(drawings) {
-        let area = Rect::new(area.x + index * step, area.y, step - 2, area.height);
+    for (drawing, area) in side_by_side(drawings, area) {
         let focus = Focus {
-            key: cursor.unwrap_or(&drawing.focus),
-            is_cursor: cursor.is_some(),
+            key: &drawing.focus,
+            is_cursor: false,
         };
         draw_one(
             &mut Canvas::new(theme, area, buffer),
             drawing,
             focus,
             detail,
+            &drawing.caption(),
         );
     }
+}
+
+/// Draws the engines of the play screen. Each scrolls to the key at the `cursor`, or else to its own focus.
+pub(crate) fn draw_played(
+    theme: Theme,
+    drawings: &[KeysView],
+    cursor: Option<&str>,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
+    for (drawing, area) in side_by_side(drawings, area) {
+        let focus = Focus {
+            key: cursor.unwrap_or(&drawing.focus),
+            is_cursor: cursor.is_some(),
+        };
+        let canvas = &mut Canvas::new(theme, area, buffer);
+        if drawings.len() == 1 && levels::suits(drawing) {
+            canvas.text(point(1, 0), &drawing.costs, Tint::Dim);
+            levels::draw(canvas, drawing, focus, 2);
+        } else {
+            draw_one(canvas, drawing, focus, Detail::Panel, "");
+        }
+    }
+}
+
+fn side_by_side(drawings: &[KeysView], area: Rect) -> impl Iterator<Item = (&KeysView, Rect)> {
+    let step = ((area.width + 2) / drawings.len() as u16).max(2);
+    let areas =
+        (0..).map(move |index| Rect::new(area.x + index * step, area.y, step - 2, area.height));
+    drawings.iter().zip(areas)
 }
 
 /// The key that must be visible.
@@ -67,7 +96,13 @@ impl Focus<'_> {
     }
 }
 
-fn draw_one(canvas: &mut Canvas<'_>, drawing: &KeysView, focus: Focus<'_>, detail: Detail) {
+fn draw_one(
+    canvas: &mut Canvas<'_>,
+    drawing: &KeysView,
+    focus: Focus<'_>,
+    detail: Detail,
+    caption: &str,
+) {
     let columns = canvas.width as usize;
     let heading = match detail {
         Detail::Lesson => vec![String::new()],
@@ -78,7 +113,8 @@ fn draw_one(canvas: &mut Canvas<'_>, drawing: &KeysView, focus: Focus<'_>, detai
     }
     canvas.text(point(0, 0), drawing.title, Tint::Strong);
 
-    let sentence = text::wrap(&drawing.sentence, columns);
+    let mut sentence = text::wrap(caption, columns);
+    sentence.retain(|line| !line.is_empty());
     let lines = heading.len() as i32..canvas.height - sentence.len() as i32 - 1;
     let (end, legend) = if drawing.after[0].is_page() {
         tree::draw(canvas, drawing, focus, lines)

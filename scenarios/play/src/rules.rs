@@ -1,0 +1,90 @@
+//! The moves that a player, or an attack, may make.
+
+use seedbed_text::near::alternatives;
+use seedbed_text::words::counted;
+
+use crate::command::{FORMS, Move};
+use crate::run::Run;
+
+/// The parts of a command that rules can allow besides verbs, each with its name in a refusal.
+pub(crate) const OPTIONS: [(&str, &str); 4] = [
+    ("at", "`at NODE`"),
+    ("&", "a final `&`"),
+    ("level", "a request's own quorum"),
+    ("in", "`crash NODE in N`"),
+];
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Rules {
+    /// The verbs and the [`OPTIONS`] that are allowed.
+    pub(crate) words: Vec<&'static str>,
+    /// The number of faults that may be active at once.
+    pub(crate) faults_max: usize,
+}
+
+impl Rules {
+    /// Returns rules that forbid only these verbs and options.
+    pub(crate) fn without(forbidden: &[&str]) -> Self {
+        let words = Self::all_words().filter(|word| !forbidden.contains(word));
+        Self {
+            words: words.collect(),
+            faults_max: usize::MAX,
+        }
+    }
+
+    pub(crate) fn all_words() -> impl Iterator<Item = &'static str> {
+        let moves = FORMS
+            .iter()
+            .map(|form| form.verb())
+            .take_while(|verb| *verb != "set");
+        moves.chain(OPTIONS.map(|(word, _)| word))
+    }
+
+    pub(crate) fn allows(&self, word: &str) -> bool {
+        self.words.contains(&word)
+    }
+
+    /// Checks the words of a move.
+    pub(crate) fn check(&self, next: &Move) -> Result<(), String> {
+        if !self.allows(next.verb()) {
+            let verbs = self
+                .words
+                .iter()
+                .copied()
+                .filter(|word| OPTIONS.iter().all(|(option, _)| option != word));
+            return Err(format!(
+                "`{}` is not allowed here. Expected {}.",
+                next.verb(),
+                alternatives(verbs)
+            ));
+        }
+        let is_used = match next {
+            Move::Request(request) => [
+                request.replica.is_some(),
+                request.stops_early,
+                request.level.is_some(),
+                false,
+            ],
+            other => [false, false, false, matches!(other, Move::CrashIn(..))],
+        };
+        match OPTIONS
+            .iter()
+            .zip(is_used)
+            .find(|((word, _), is_used)| *is_used && !self.allows(word))
+        {
+            Some(((_, name), _)) => Err(format!("This challenge does not allow {name}.")),
+            None => Ok(()),
+        }
+    }
+
+    /// Checks the run after a move.
+    pub(crate) fn check_faults(&self, run: &Run) -> Result<(), String> {
+        if run.active_faults().count() > self.faults_max {
+            return Err(format!(
+                "This challenge allows {} at a time.",
+                counted(self.faults_max, "fault")
+            ));
+        }
+        Ok(())
+    }
+}

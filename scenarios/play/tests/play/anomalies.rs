@@ -1,0 +1,143 @@
+//! The classic anomalies take a few commands on a blank cluster, and can be saved as tests.
+
+use seedbed_explain::experiment::Variant;
+use seedbed_play::Play;
+use seedbed_session::{Keep, Session};
+use seedbed_sim::Seed;
+
+use crate::{blank, enter};
+
+const SEED: u64 = 3;
+
+struct Anomaly {
+    cluster: &'static str,
+    moves: &'static str,
+    /// Words in the result of the last move.
+    result: &'static str,
+    cure: &'static [&'static str],
+}
+
+#[test]
+fn a_follower_gives_a_stale_read() {
+    check(&Anomaly {
+        cluster: "single-leader",
+        moves: "put x 1; get x at c",
+        result: "✗ stale read: nothing from c",
+        cure: &["acknowledgement=all"],
+    });
+}
+
+#[test]
+fn a_failover_loses_a_write() {
+    check(&Anomaly {
+        cluster: "single-leader",
+        moves: "cut a; put x 1; wait 2s",
+        result: "✗ lost write: `put x 1`",
+        cure: &["acknowledgement=majority"],
+    });
+}
+
+#[test]
+fn a_pause_leaves_two_leaders() {
+    check(&Anomaly {
+        cluster: "single-leader",
+        moves: "pause a; wait 2s",
+        result: "a still believes that it leads",
+        cure: &[
+            r#"service+={ name = "arbiter", kind = "arbiter", timeout = "400ms", stonith = "cycle" }"#,
+            "election=",
+        ],
+    });
+}
+
+#[test]
+fn concurrent_writes_conflict() {
+    check(&Anomaly {
+        cluster: "multi-leader",
+        moves: "put x 1 at a; bob put x 2 at b; wait 1s",
+        result: "✗ write conflict",
+        cure: &["conflicts=siblings"],
+    });
+}
+
+#[test]
+fn two_crashes_make_a_quorum_fail() {
+    check(&Anomaly {
+        cluster: "leaderless",
+        moves: "crash b; crash c; put x 1 at a",
+        result: "! failed",
+        cure: &["write=1"],
+    });
+}
+
+#[test]
+fn why_gives_no_end_to_a_fault_that_is_still_active() {
+    let mut play = blank("single-leader", SEED);
+    let active = enter(&mut play, "cut a; put x 1; wait 2s; why");
+    assert!(active.contains("split from 500 ms until now"), "{active}");
+    let healed = enter(&mut play, "heal; wait 1s; why");
+    assert!(healed.contains("split from 500 ms to 250"), "{healed}");
+}
+
+#[test]
+fn a_request_stops_early_even_if_a_cut_loses_its_messages() {
+    let mut play = blank("single-leader", SEED);
+    let transcript = enter(&mut play, "set acknowledgement=majority; cut a; put x 1 &");
+    assert!(transcript.ends_with("no answer yet\n"), "{transcript}");
+}
+
+fn check(anomaly: &Anomaly) {
+    let mut play = blank(anomaly.cluster, SEED);
+    let transcript = enter(&mut play, anomaly.moves);
+    let turns = play.view().turns;
+    assert!(turns.len() <= 5);
+    let result = turns.last().unwrap().result.to_string();
+    assert!(result.contains(anomaly.result), "{transcript}");
+
+    let (pinned, digest) = save(&mut play, "save run.toml");
+    let report = finished(&pinned).outcome();
+    assert_eq!(report.digest, digest);
+    assert!(report.expectations_hold(), "{}", report.to_text());
+    let cure = Vec::from_iter(anomaly.cure.iter().map(ToString::to_string));
+    let cured = finished(&pinned.with_settings(&cure).unwrap()).outcome();
+    assert!(
+        cured
+            .unmet()
+            .any(|expectation| expectation.met() == Some(false)),
+        "{}",
+        cured.to_text()
+    );
+
+    let (regression, digest) = save(&mut play, "save run.toml --regression");
+    let report = finished(&regression).outcome();
+    assert_eq!(report.digest, digest);
+    assert!(
+        report
+            .unmet()
+            .any(|expectation| expectation.met() == Some(false)),
+        "{}",
+        report.to_text()
+    );
+    let cured = finished(&regression.with_settings(&cure).unwrap()).outcome();
+    assert!(cured.expectations_hold(), "{}", cured.to_text());
+}
+
+/// Returns the saved scenario, and the digest that its file states.
+fn save(play: &mut Play, line: &str) -> (Variant, String) {
+    let (_, files) = play.enter(line).unwrap();
+    let [file] = &files[..] else {
+        panic!("expected one file, not {files:?}");
+    };
+    let (_, rest) = file
+        .text
+        .split_once("digest ")
+        .unwrap_or_else(|| panic!("{}", file.text));
+    let digest = rest.chars().take_while(char::is_ascii_hexdigit).collect();
+    (Variant::parse(&file.name, &file.text).unwrap(), digest)
+}
+
+fn finished(variant: &Variant) -> Session {
+    let mut run = variant.open(Seed(SEED), Keep::Everything);
+    run.run_to_end();
+    run
+}
