@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use seedbed_checkers::history::Function;
 use seedbed_explain::experiment::Variant;
 use seedbed_model::families::Ability;
 use seedbed_model::file::{self, Scenario};
@@ -541,7 +542,15 @@ impl Cluster {
                 )
             }
         };
-        Some(Task { stage, text })
+        let has_design = matches!(
+            self.purpose,
+            Purpose::Challenge(_, Stage::Defending(_) | Stage::Won(_))
+        );
+        Some(Task {
+            stage,
+            text,
+            has_design,
+        })
     }
 
     fn vocabulary(&self) -> Vocabulary {
@@ -609,7 +618,16 @@ impl Cluster {
             );
         } else {
             let key = typed(&keys[0]);
-            let (statement, _) = run.scenario.descriptor().example_statement;
+            let latest = run
+                .scenario
+                .steps
+                .iter()
+                .rev()
+                .find_map(|step| match &step.function {
+                    Function::Execute(statement) => Some(statement.to_string()),
+                    _ => None,
+                });
+            let statement = latest.unwrap_or_default();
             let has_cut = self.game.scene().links.iter().any(|link| link.is_cut);
             openers.extend([format!("put {key} {new_value}"), format!("get {key}")]);
             openers.extend(clients.get(1).map(|client| format!("{client} get {key}")));

@@ -19,7 +19,11 @@ pub(crate) struct Engine {
 
 impl Engine {
     pub(crate) fn new(playground: Playground) -> Self {
-        Self { opening: Arc::new(Picture::Engines(playground.drawings().to_vec())), playground, turns: Vec::new() }
+        Self {
+            opening: Arc::new(Picture::Engines(playground.drawings().to_vec())),
+            playground,
+            turns: Vec::new(),
+        }
     }
 
     /// Runs a line as a whole, because its writes share one sync.
@@ -28,7 +32,12 @@ impl Engine {
         let drawings = self.playground.drawings();
         let sentences = match drawings {
             [only] => only.sentence.clone(),
-            _ => Vec::from_iter(drawings.iter().map(|drawing| format!("{}: {}", drawing.title, drawing.sentence))).join(" "),
+            _ => Vec::from_iter(
+                drawings
+                    .iter()
+                    .map(|drawing| format!("{}: {}", drawing.title, drawing.sentence)),
+            )
+            .join(" "),
         };
         self.turns.push(Arc::new(Turn {
             command: line.to_owned(),
@@ -40,12 +49,17 @@ impl Engine {
 
     pub(crate) fn view(&self) -> PlayView {
         let drawing = &self.playground.drawings()[0];
-        let key = Some(drawing.focus.clone()).filter(|key| !key.is_empty()).unwrap_or("fox".to_owned());
+        let key = Some(drawing.focus.clone())
+            .filter(|key| !key.is_empty())
+            .unwrap_or("fox".to_owned());
         let new_value = (self.playground.command_count() + 1).to_string();
-        let forms = COMMANDS.iter().map(|(usage, meaning)| Form::new(usage, meaning));
+        let forms = COMMANDS
+            .iter()
+            .map(|(usage, meaning)| Form::new(usage, meaning));
         let settings = self.playground.settings();
         let openers = [format!("put {key} {new_value}"), format!("get {key}")].into_iter();
-        let openers = openers.chain(["fill 30", "flush", "compact", "crash", "set "].map(str::to_owned));
+        let openers =
+            openers.chain(["fill 30", "flush", "compact", "crash", "set "].map(str::to_owned));
         PlayView {
             heading: "play".to_owned(),
             title: drawing.title.to_owned(),

@@ -13,7 +13,10 @@
 //!
 //! A line becomes [`Work`], which runs in slices on a copy of the state. Dropping it stops it, and
 //! changes nothing.
-#![allow(missing_docs, reason = "many items are public only for other crates of the workspace")]
+#![allow(
+    missing_docs,
+    reason = "many items are public only for other crates of the workspace"
+)]
 
 mod answer;
 mod attack;
@@ -47,8 +50,8 @@ pub use self::blank::{BLANKS, Blank};
 pub use self::challenge::{CHALLENGES, Challenge, Solutions};
 pub use self::command::Form;
 pub use self::design::Opener;
-pub use self::transcript::Answer;
 pub use self::prompt::{Offer, Suggestions, Thing, Vocabulary};
+pub use self::transcript::Answer;
 
 use self::blank::Contents;
 use self::cluster::{Cluster, Purpose, Search, Stage};
@@ -125,33 +128,59 @@ impl Play {
     ///
     /// # Errors
     /// Returns an error if a setting is invalid, or `nodes` lacks the protocol.
-    pub fn blank(blank: Blank, settings: &[String], seed: Seed, nodes: &'static [Nodes]) -> Result<Self, Refusal> {
+    pub fn blank(
+        blank: Blank,
+        settings: &[String],
+        seed: Seed,
+        nodes: &'static [Nodes],
+    ) -> Result<Self, Refusal> {
         if let Contents::Engine(kind) = blank.contents {
-            let mut playground = Playground::new(kind, Vec::new()).expect("these engines have pictures");
+            let mut playground =
+                Playground::new(kind, Vec::new()).expect("these engines have pictures");
             for setting in settings {
                 playground.enter(&format!("set {setting}"))?;
             }
             return Ok(Self::engine(playground));
         }
-        let origin = Origin::blank(blank, Vec::new(), seed, nodes).ok_or(Refusal::Protocol(blank.name))?;
-        Ok(Self::cluster(&Design::new(origin, settings.to_vec())?, Purpose::Free))
+        let origin =
+            Origin::blank(blank, Vec::new(), seed, nodes).ok_or(Refusal::Protocol(blank.name))?;
+        Ok(Self::cluster(
+            &Design::new(origin, settings.to_vec())?,
+            Purpose::Free,
+        ))
     }
 
     /// Opens a challenge.
     ///
     /// # Errors
     /// The same as for [`blank`](Self::blank).
-    pub fn challenge(challenge: Arc<Challenge>, seed: Seed, nodes: &'static [Nodes]) -> Result<Self, Refusal> {
+    pub fn challenge(
+        challenge: Arc<Challenge>,
+        seed: Seed,
+        nodes: &'static [Nodes],
+    ) -> Result<Self, Refusal> {
         let mut given = challenge.given.clone();
-        let origin = |given| Origin::blank(challenge.cluster, given, seed, nodes).ok_or(Refusal::Protocol(challenge.cluster.name));
+        let origin = |given| {
+            Origin::blank(challenge.cluster, given, seed, nodes)
+                .ok_or(Refusal::Protocol(challenge.cluster.name))
+        };
         let mut design = Design::new(origin(given.clone())?, Vec::new())?;
         if let harm::Guarantee::Check(check) = challenge.guarantee
-            && design.scenario().expectations.iter().all(|expectation| expectation.check != check)
+            && design
+                .scenario()
+                .expectations
+                .iter()
+                .all(|expectation| expectation.check != check)
         {
-            given.push(format!("expect+={{ check = \"{check}\", verdict = \"holds\" }}"));
+            given.push(format!(
+                "expect+={{ check = \"{check}\", verdict = \"holds\" }}"
+            ));
             design = Design::new(origin(given)?, Vec::new())?;
         }
-        Ok(Self::cluster(&design, Purpose::Challenge(challenge, Stage::Breaking)))
+        Ok(Self::cluster(
+            &design,
+            Purpose::Challenge(challenge, Stage::Breaking),
+        ))
     }
 
     /// Opens the cluster of a run of `variant` as it is now, without what the scenario planned for
@@ -159,7 +188,12 @@ impl Play {
     ///
     /// # Errors
     /// Returns an error if the cluster is too large, or is an outside program.
-    pub fn of_run(variant: &Variant, run: &Session, opener: Option<Opener>, exercise: Option<Arc<Exercise>>) -> Result<Self, Refusal> {
+    pub fn of_run(
+        variant: &Variant,
+        run: &Session,
+        opener: Option<Opener>,
+        exercise: Option<Arc<Exercise>>,
+    ) -> Result<Self, Refusal> {
         let mut origin = Origin::of_run(variant, run, opener)?;
         // An exercise has only as much time as its scenario.
         if run.position() == 0 && exercise.is_none() {
@@ -171,11 +205,17 @@ impl Play {
     }
 
     pub fn engine(playground: Playground) -> Self {
-        Self { state: State::Engine(Engine::new(playground)), earlier: Vec::new() }
+        Self {
+            state: State::Engine(Engine::new(playground)),
+            earlier: Vec::new(),
+        }
     }
 
     fn cluster(design: &Design, purpose: Purpose) -> Self {
-        Self { state: State::Cluster(Box::new(Cluster::new(design, purpose))), earlier: Vec::new() }
+        Self {
+            state: State::Cluster(Box::new(Cluster::new(design, purpose))),
+            earlier: Vec::new(),
+        }
     }
 
     /// Parses a line. For a cluster, an empty one lets time pass until the picture changes.
@@ -185,19 +225,34 @@ impl Play {
     pub fn begin(&self, line: &str) -> Result<Work, String> {
         let line = line.trim();
         let orders = match &self.state {
-            _ if line.eq_ignore_ascii_case("undo") && self.earlier.is_empty() => return Err("There is nothing to undo.".to_owned()),
+            _ if line.eq_ignore_ascii_case("undo") && self.earlier.is_empty() => {
+                return Err("There is nothing to undo.".to_owned());
+            }
             _ if line.eq_ignore_ascii_case("undo") => vec![Order::Undo],
             State::Engine(_) if line.is_empty() => Vec::new(),
             State::Engine(_) => vec![Order::Line(line.to_owned())],
-            State::Cluster(_) if line.is_empty() => vec![Order::Command(Command::Move(Move::Wait(None)))],
-            State::Cluster(_) => command::parse(line)?.into_iter().map(Order::Command).collect(),
+            State::Cluster(_) if line.is_empty() => {
+                vec![Order::Command(Command::Move(Move::Wait(None)))]
+            }
+            State::Cluster(_) => command::parse(line)?
+                .into_iter()
+                .map(Order::Command)
+                .collect(),
         };
-        Ok(Work { state: self.state.clone(), orders: orders.into(), search: None, done: Done::default() })
+        Ok(Work {
+            state: self.state.clone(),
+            orders: orders.into(),
+            search: None,
+            done: Done::default(),
+        })
     }
 
     /// Adopts the result of work that this play has begun.
     pub fn finish(&mut self, work: Work) {
-        assert!(work.orders.is_empty() && work.search.is_none(), "the work is not done");
+        assert!(
+            work.orders.is_empty() && work.search.is_none(),
+            "the work is not done"
+        );
         if work.done.undoes {
             self.state = self.earlier.pop().expect("there is something to undo").0;
         } else {
@@ -213,7 +268,10 @@ impl Play {
     pub fn enter(&mut self, line: &str) -> Result<(Vec<Answer>, Vec<File>), String> {
         let mut work = self.begin(line)?;
         while work.advance()? {}
-        let results = (std::mem::take(&mut work.done.answers), std::mem::take(&mut work.done.files));
+        let results = (
+            std::mem::take(&mut work.done.answers),
+            std::mem::take(&mut work.done.files),
+        );
         self.finish(work);
         Ok(results)
     }
@@ -243,7 +301,11 @@ impl Play {
         let State::Cluster(cluster) = &self.state else {
             return Err("An engine's playground has no panels.".to_owned());
         };
-        Ok((cluster.variant()?, cluster.game.design().origin().seed, cluster.game.run.now()))
+        Ok((
+            cluster.variant()?,
+            cluster.game.design().origin().seed,
+            cluster.game.run.now(),
+        ))
     }
 }
 
@@ -295,9 +357,15 @@ impl Work {
             Order::Undo => "undo".to_owned(),
         };
         // A command that only shows something is not one that `undo` takes back.
-        let changes_state = !matches!(order, Order::Undo | Order::Command(Command::Why | Command::Many | Command::Hint | Command::Save(..)));
+        let changes_state = !matches!(
+            order,
+            Order::Undo
+                | Order::Command(Command::Why | Command::Many | Command::Hint | Command::Save(..))
+        );
         if changes_state && self.search.is_none() {
-            self.done.earlier.push((self.state.clone(), command.clone()));
+            self.done
+                .earlier
+                .push((self.state.clone(), command.clone()));
         }
         match (&mut self.state, order, &mut self.search) {
             (State::Cluster(cluster), _, Some(search)) => {
@@ -315,7 +383,11 @@ impl Work {
         }
         if self.search.is_none() {
             let is_move = matches!(order, Order::Line(_) | Order::Command(Command::Move(_)));
-            self.done.answers.push(Answer { command, is_move, view: self.state.view() });
+            self.done.answers.push(Answer {
+                command,
+                is_move,
+                view: self.state.view(),
+            });
             self.orders.pop_front();
         }
         Ok(!self.orders.is_empty())
@@ -324,7 +396,9 @@ impl Work {
     /// Says how far the work is.
     pub fn progress(&self) -> String {
         match (&self.search, self.orders.front()) {
-            (Some(Search::Many(many)), _) => format!("replaying, {} of {} seeds", many.broken.len(), study::SEEDS),
+            (Some(Search::Many(many)), _) => {
+                format!("replaying, {} of {} seeds", many.broken.len(), study::SEEDS)
+            }
             (Some(Search::Attack(attack)), _) => attack.progress(),
             (None, Some(Order::Command(Command::Set(_)))) => "replaying".to_owned(),
             (None, _) => "running".to_owned(),

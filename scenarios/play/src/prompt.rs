@@ -61,7 +61,11 @@ pub enum Thing {
 
 impl Offer {
     pub(crate) fn command(line: String) -> Self {
-        Self { label: line.clone(), is_complete: !line.ends_with(' '), line }
+        Self {
+            label: line.clone(),
+            is_complete: !line.ends_with(' '),
+            line,
+        }
     }
 }
 
@@ -74,11 +78,17 @@ impl Vocabulary {
     pub fn suggest(&self, line: &str) -> Suggestions {
         if line.is_empty() {
             let offers = self.openers.iter().cloned().map(Offer::command).collect();
-            return Suggestions { explanation: String::new(), offers };
+            return Suggestions {
+                explanation: String::new(),
+                offers,
+            };
         }
         let command = line.rsplit(';').next().unwrap_or_default();
         let partial = command.rsplit(' ').next().unwrap_or_default();
-        let (head, mut words) = (&line[..line.len() - partial.len()], Vec::from_iter(command.split_whitespace()));
+        let (head, mut words) = (
+            &line[..line.len() - partial.len()],
+            Vec::from_iter(command.split_whitespace()),
+        );
         words.truncate(words.len() - usize::from(!partial.is_empty()));
         let form_of = |verb: &str| self.forms.iter().find(|form| form.verb() == verb);
         let has_client = words.first().is_some_and(|word| form_of(word).is_none());
@@ -89,33 +99,71 @@ impl Vocabulary {
             Some(Some(form)) => (usage(form), self.arguments(form, &words[1..])),
             Some(None) => Default::default(),
             None => {
-                let verbs = self.forms.iter().filter(|form| !has_client || form.is_request());
-                let verbs = verbs.map(|form| form.verb().to_owned() + if form.usage.contains(' ') { " " } else { "" });
-                let clients = self.clients.iter().filter(|_| !has_client).map(|name| format!("{name} "));
+                let verbs = self
+                    .forms
+                    .iter()
+                    .filter(|form| !has_client || form.is_request());
+                let verbs = verbs.map(|form| {
+                    form.verb().to_owned() + if form.usage.contains(' ') { " " } else { "" }
+                });
+                let clients = self
+                    .clients
+                    .iter()
+                    .filter(|_| !has_client)
+                    .map(|name| format!("{name} "));
                 (String::new(), verbs.chain(clients).collect())
             }
         };
-        let matching = candidates.into_iter().filter(|word| word.starts_with(partial));
-        let offers = Vec::from_iter(matching.map(|word| Offer {
-            label: word.trim_end_matches([' ', '=']).rsplit('=').next().unwrap_or_default().to_owned(),
-            line: format!("{head}{word}"),
-            is_complete: false,
+        let matching = candidates
+            .into_iter()
+            .filter(|word| word.starts_with(partial));
+        let offers = Vec::from_iter(matching.map(|word| {
+            Offer {
+                label: word
+                    .trim_end_matches([' ', '='])
+                    .rsplit('=')
+                    .next()
+                    .unwrap_or_default()
+                    .to_owned(),
+                line: format!("{head}{word}"),
+                is_complete: false,
+            }
         }));
         if let ([only], []) = (&offers[..], words) {
             explanation = form_of(&only.label).map(usage).unwrap_or_default();
         }
-        Suggestions { explanation, offers }
+        Suggestions {
+            explanation,
+            offers,
+        }
     }
 
     /// Returns the words that can follow a command's earlier arguments.
     fn arguments(&self, form: &Form, earlier: &[&str]) -> Vec<String> {
         let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
         let spaced = |words: &[String]| words.iter().map(|word| format!("{word} ")).collect();
-        let unused = |names: &[String]| Vec::from_iter(names.iter().filter(|name| !earlier.contains(&name.as_str())).cloned());
+        let unused = |names: &[String]| {
+            Vec::from_iter(
+                names
+                    .iter()
+                    .filter(|name| !earlier.contains(&name.as_str()))
+                    .cloned(),
+            )
+        };
         match (form.verb(), form.usage.split(' ').nth(1 + earlier.len())) {
-            (_, _) if earlier.last() == Some(&"at") && earlier.len() > form.fields.len() => spaced(&self.servers),
-            ("cut", _) => spaced(&unused(&[&self.servers[..], &["|".to_owned()][..usize::from(!earlier.is_empty())]].concat())),
-            ("drop" | "hold" | "deliver", _) => spaced(&unused(&Vec::from_iter(self.message_numbers.iter().map(u32::to_string)))),
+            (_, _) if earlier.last() == Some(&"at") && earlier.len() > form.fields.len() => {
+                spaced(&self.servers)
+            }
+            ("cut", _) => spaced(&unused(
+                &[
+                    &self.servers[..],
+                    &["|".to_owned()][..usize::from(!earlier.is_empty())],
+                ]
+                .concat(),
+            )),
+            ("drop" | "hold" | "deliver", _) => spaced(&unused(&Vec::from_iter(
+                self.message_numbers.iter().map(u32::to_string),
+            ))),
             ("clock", Some("TIME")) => words(&["-2s", "+2s"]),
             (_, Some("TIME")) => words(&["50ms", "300ms", "1s", "3s"]),
             (_, Some("NODE")) => spaced(&unused(&self.servers)),
@@ -127,7 +175,12 @@ impl Vocabulary {
             (_, None) if form.is_request() && !earlier.contains(&"&") => {
                 let level = if form.verb() == "get" { "r=" } else { "w=" };
                 let options = [("at", "at "), ("level", level), ("&", "&")].into_iter();
-                let options = options.filter(|(option, text)| self.options.contains(option) && !earlier.iter().any(|word| word.starts_with(text.trim()) && *word != "at" || word == option));
+                let options = options.filter(|(option, text)| {
+                    self.options.contains(option)
+                        && !earlier.iter().any(|word| {
+                            word.starts_with(text.trim()) && *word != "at" || word == option
+                        })
+                });
                 options.map(|(_, text)| text.to_owned()).collect()
             }
             _ => Vec::new(),
@@ -142,37 +195,83 @@ impl Vocabulary {
             Some(("r", _)) => "read",
             Some((path, _)) => path,
             None => {
-                let mut matching = settings.iter().filter(|setting| setting.path.starts_with(partial));
+                let mut matching = settings
+                    .iter()
+                    .filter(|setting| setting.path.starts_with(partial));
                 let only = matching.next().filter(|_| matching.next().is_none());
-                let explanation = only.map(|setting| setting.description.clone()).unwrap_or_default();
-                return (explanation, settings.iter().map(|setting| format!("{}=", setting.path)).collect());
+                let explanation = only
+                    .map(|setting| setting.description.clone())
+                    .unwrap_or_default();
+                return (
+                    explanation,
+                    settings
+                        .iter()
+                        .map(|setting| format!("{}=", setting.path))
+                        .collect(),
+                );
             }
         };
         let Some(setting) = settings.iter().find(|setting| setting.path == path) else {
             return Default::default();
         };
         let (name, typed_value) = partial.split_once('=').expect("it has a value");
-        let meant = setting.values.iter().find(|value| value.value == typed_value && !value.meaning.is_empty());
-        let explanation = meant.map_or_else(|| format!("now {}", setting.current), |value| value.meaning.clone());
-        let values = setting.values.iter().filter(|value| !value.value.is_empty() && !value.value.contains(' '));
-        (explanation, values.map(|value| format!("{name}={}", value.value)).collect())
+        let meant = setting
+            .values
+            .iter()
+            .find(|value| value.value == typed_value && !value.meaning.is_empty());
+        let explanation = meant.map_or_else(
+            || format!("now {}", setting.current),
+            |value| value.meaning.clone(),
+        );
+        let values = setting
+            .values
+            .iter()
+            .filter(|value| !value.value.is_empty() && !value.value.contains(' '));
+        (
+            explanation,
+            values
+                .map(|value| format!("{name}={}", value.value))
+                .collect(),
+        )
     }
 
     /// Returns the commands that can be given to a thing.
     pub fn offers_at(&self, thing: Thing, scene: &Scene) -> Suggestions {
         let name = |node: NodeId| &scene.servers[node.index()].name;
         let (explanation, mut lines) = match thing {
-            Thing::Message(number) => (format!("[{number}]"), ["drop", "hold", "deliver"].map(|verb| format!("{verb} {number}")).into()),
+            Thing::Message(number) => (
+                format!("[{number}]"),
+                ["drop", "hold", "deliver"]
+                    .map(|verb| format!("{verb} {number}"))
+                    .into(),
+            ),
             Thing::Link(one, other) => {
                 let (ends, one, other) = ([one, other], name(one), name(other));
                 let is_faulty = scene.links.iter().any(|link| link.ends == ends);
-                let lines = [format!("cut {one} | {other}"), format!("slow {one} {other} 300ms")];
-                (format!("{one} ⇄ {other}"), is_faulty.then(|| "heal".to_owned()).into_iter().chain(lines).collect())
+                let lines = [
+                    format!("cut {one} | {other}"),
+                    format!("slow {one} {other} 300ms"),
+                ];
+                (
+                    format!("{one} ⇄ {other}"),
+                    is_faulty
+                        .then(|| "heal".to_owned())
+                        .into_iter()
+                        .chain(lines)
+                        .collect(),
+                )
             }
             Thing::Server(node) => (name(node).clone(), self.commands_for(node, scene)),
         };
-        lines.retain(|line: &String| self.forms.iter().any(|form| line.split(' ').take(2).any(|word| word == form.verb())));
-        Suggestions { explanation, offers: lines.into_iter().map(Offer::command).collect() }
+        lines.retain(|line: &String| {
+            self.forms
+                .iter()
+                .any(|form| line.split(' ').take(2).any(|word| word == form.verb()))
+        });
+        Suggestions {
+            explanation,
+            offers: lines.into_iter().map(Offer::command).collect(),
+        }
     }
 
     fn commands_for(&self, node: NodeId, scene: &Scene) -> Vec<String> {
@@ -180,16 +279,32 @@ impl Vocabulary {
         let (name, key, value) = (&server.name, typed(&self.keys[0]), &self.new_value);
         let mut lines = Vec::new();
         if server.is_down || server.is_paused {
-            lines.push(format!("{} {name}", if server.is_down { "restart" } else { "resume" }));
+            lines.push(format!(
+                "{} {name}",
+                if server.is_down { "restart" } else { "resume" }
+            ));
         } else {
             if self.options.contains(&"at") {
-                lines.extend([format!("put {key} {value} at {name}"), format!("get {key} at {name}")]);
-                lines.extend(self.clients.get(1).map(|client| format!("{client} get {key} at {name}")));
+                lines.extend([
+                    format!("put {key} {value} at {name}"),
+                    format!("get {key} at {name}"),
+                ]);
+                lines.extend(
+                    self.clients
+                        .get(1)
+                        .map(|client| format!("{client} get {key} at {name}")),
+                );
             }
             lines.push(format!("crash {name}"));
         }
         lines.extend((scene.servers.len() > 1).then(|| format!("cut {name}")));
-        lines.extend(scene.links.iter().any(|link| link.ends.contains(&node)).then(|| "heal".to_owned()));
+        lines.extend(
+            scene
+                .links
+                .iter()
+                .any(|link| link.ends.contains(&node))
+                .then(|| "heal".to_owned()),
+        );
         if !server.is_down && !server.is_paused {
             lines.extend([format!("pause {name}"), format!("clock {name} +2s")]);
         }

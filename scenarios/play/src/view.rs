@@ -52,6 +52,8 @@ pub struct Task {
     /// `breaking`, `defending` or `won`.
     pub stage: &'static str,
     pub text: String,
+    /// Whether the text begins with the design.
+    pub has_design: bool,
 }
 
 /// A move, its result, and the picture after it.

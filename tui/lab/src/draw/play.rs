@@ -183,7 +183,9 @@ fn draw_title(play: &PlayScreen, mut line: Rect, canvas: &mut Canvas<'_>) {
         if view.is_won { Tint::Good } else { Tint::Dim },
     );
     line.width = left.saturating_sub(2);
-    let design = Some(&view.design).filter(|design| !design.is_empty() && view.task.is_none());
+    let design = Some(&view.design).filter(|design| {
+        !design.is_empty() && view.task.as_ref().is_none_or(|task| !task.has_design)
+    });
     let pieces = [
         (format!("{}  ", view.heading), Tint::Accent),
         (view.title.clone(), Tint::Strong),

@@ -85,7 +85,12 @@ impl Figure<'_> {
         shown.sort_by_key(|past| self.scene.keys.iter().position(|key| *key == past.key));
 
         let mut y = servers.height() + gaps[2];
-        self.list_messages(canvas, y, message_rows, per_row);
+        let needed = self
+            .scene
+            .messages
+            .len()
+            .div_ceil(message_rows.max(1) as usize);
+        self.list_messages(canvas, y, message_rows, needed.clamp(1, per_row));
         y += message_rows + gaps[1];
         for (index, past) in shown.iter().enumerate() {
             y += i32::from(index > 0);

@@ -60,23 +60,29 @@ impl<'a> Servers<'a> {
     fn assign_lanes(&mut self, lanes_max: i32) {
         let scene = self.figure.scene;
         let count = scene.servers.len();
-        for distance in 2..count {
-            for ends in (0..count - distance).map(|first| [first, first + distance]) {
-                let is_faulty = scene
-                    .links
-                    .iter()
-                    .any(|link| link.ends.map(NodeId::index) == ends);
-                let is_free = |lane: &i32| {
-                    let mut others = self.lanes.iter().filter(|(_, other)| other == lane);
-                    others.all(|(other, _)| other[1] <= ends[0] || ends[1] <= other[0])
-                };
-                if (count == 3 || is_faulty || self.messages(ends).next().is_some())
-                    && let Some(lane) = (0..lanes_max).find(is_free)
-                {
-                    self.lanes.push((ends, lane));
-                }
-            }
+        let fault = |ends| {
+            scene
+                .links
+                .iter()
+                .find(|link| link.ends.map(NodeId::index) == ends)
+        };
+        let at_distance =
+            |distance| (0..count - distance).map(move |first| [first, first + distance]);
+        let mut pairs = Vec::from_iter((2..count).flat_map(at_distance));
+        pairs.retain(|ends| {
+            count == 3 || fault(*ends).is_some() || self.messages(*ends).next().is_some()
+        });
+        // A delay is shown nowhere else, whereas a cut also parts neighbours, and messages are listed.
+        pairs.sort_by_key(|ends| fault(*ends).is_none_or(|link| link.is_cut));
+        for ends in pairs {
+            let is_free = |lane: &i32| {
+                let mut others = self.lanes.iter().filter(|(_, other)| other == lane);
+                others.all(|(other, _)| other[1] <= ends[0] || ends[1] <= other[0])
+            };
+            let lane = (0..lanes_max).find(is_free);
+            self.lanes.extend(lane.map(|lane| (ends, lane)));
         }
+        self.lanes.sort_by_key(|(_, lane)| *lane);
         // The rows are kept while they are empty, so that nothing below them jumps.
         self.lane_count = (count as i32 - 2).clamp(0, lanes_max);
         self.lane_count = self

@@ -21,6 +21,8 @@ use crate::theme::{Ink, Tint};
 /// The widths of the levels' names, and of what a read did at each.
 const NAME_COLUMNS: i32 = 11;
 const VERDICT_COLUMNS: i32 = 16;
+/// The least room for the records of a part that is alone in its row.
+const OVERHANG_COLUMNS: i32 = 24;
 /// The most parts that a picture of before and after can show with their records.
 const COMPARED_PARTS_MAX: usize = 5;
 
@@ -203,13 +205,15 @@ fn draw_part(
     // The last column stays empty, and parts the table from the next.
     let columns = (range.end - range.start - 1).max(1);
     canvas.band(point(range.start, y), columns, hue);
-    // A table that is alone in its row may write past its end.
-    let end = if is_alone {
-        NAME_COLUMNS + axis.columns + 1
+    // A part that is alone in its row may write a few records beyond its range.
+    let row = NAME_COLUMNS..NAME_COLUMNS + axis.columns + 1;
+    let start = range.start.min(row.end - OVERHANG_COLUMNS).max(row.start);
+    let room = if is_alone {
+        start..row.end
     } else {
-        range.end
+        range.clone()
     };
-    if let Some(starts) = places(axis, part, range.start..end) {
+    if let Some(starts) = places(axis, part, room) {
         for (record, x) in part.records.iter().zip(starts) {
             canvas.text(point(x, y), &part.spell(record), ink_of(record, focus, hue));
         }
