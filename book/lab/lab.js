@@ -18,20 +18,24 @@
     const WHEEL_PIXELS_PER_LINE = 40;
     const LAB_KEYS = /^(.|Enter|Escape|Tab|Backspace|Arrow\w+|Home|End|PageUp|PageDown)$/u;
     const INSTRUCTIONS = "Click the lab to use its keys; Esc returns them to the page.";
-    // These labels come from `tui/lab/src/web/mod.rs`. A run's other buttons are behind "More".
-    const LESSON_BUTTONS = ["back", "next", "why", "suggestion"];
+    const ACHIEVEMENTS_KEY = "seedbed-achievements";
 
+    // The rows of buttons are those of `tui/lab/src/web/buttons.rs`.
     const CONTROLS = `
         <pre class="lab-text" aria-label="The screen as text"></pre>
+        <div class="lab-buttons" data-row="answers" role="group" aria-label="Answers"></div>
         <form class="lab-prompt" hidden>
-            <input name="text" aria-label="Text for the lab's prompt" placeholder="Type here"
+            <input name="text" aria-label="Text for the lab's prompt" placeholder="Type here" enterkeyhint="go"
                 autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false">
             <button>Enter</button>
         </form>
-        <div class="lab-buttons lab-main"></div>
+        <div class="lab-buttons" data-row="offers" role="group" aria-label="Commands"></div>
+        <div class="lab-buttons" data-row="things" role="group" aria-label="Servers, links and messages"></div>
+        <div class="lab-buttons" data-row="main"></div>
+        <div class="lab-buttons" data-row="ways"></div>
         <details>
             <summary>More</summary>
-            <div class="lab-buttons lab-rest"></div>
+            <div class="lab-buttons" data-row="rest"></div>
             <div class="lab-tools">
                 <select aria-label="All actions"></select>
                 <button name="settings" aria-expanded="false">Settings</button>
@@ -134,6 +138,62 @@
         }
     }
 
+    // What the reader has finished in any lab of the book. If storage is blocked, it lasts as long as the page.
+    class Achievements {
+        done = new Set();
+        won = new Map();
+
+        // Takes only what has the right shape, because anything can be in the storage.
+        merge(other) {
+            for (const name of other.done) if (typeof name === "string") this.done.add(name);
+            for (const [name, moves] of Object.entries(other.won)) {
+                if (moves >>> 0 === moves) this.won.set(name, Math.min(moves, this.won.get(name) ?? moves));
+            }
+        }
+
+        // Adds what a lab or another tab has finished, and stores the result.
+        update(more = { done: [], won: {} }) {
+            this.merge(more);
+            try {
+                this.merge(JSON.parse(localStorage.getItem(ACHIEVEMENTS_KEY)));
+            } catch {
+                // The storage is empty, damaged or blocked.
+            }
+            try {
+                if (this.done.size + this.won.size > 0) localStorage.setItem(ACHIEVEMENTS_KEY, JSON.stringify(this));
+            } catch {
+                // The storage is full or blocked.
+            }
+            return this.toJSON();
+        }
+
+        toJSON() {
+            return { done: [...this.done], won: Object.fromEntries(this.won) };
+        }
+    }
+    const achievements = new Achievements();
+
+    const queryOf = (link) => String(new URLSearchParams(link)).replaceAll("%2F", "/");
+    const scenarioOf = (link) => new URLSearchParams(link).get("scenario");
+    // The part of a link that the reader has made, as opposed to the moment and the panel. The key `o` opens the play screen.
+    const workOf = (link) => queryOf(link.filter(([name, value]) => name === "keys" ? value.endsWith("o") : !["at_ms", "step"].includes(name)));
+
+    // The address has room for one lab's link, so the history's entry keeps those of all changed labs, by their IDs.
+    let savedLinks = history.state?.labs ?? {};
+    function saveLinks(address, method = "replaceState") {
+        try {
+            history[method]({ labs: savedLinks }, "", address);
+        } catch {
+            // Safari refuses very frequent changes. The next one catches up.
+        }
+    }
+
+    function download({ name, text }) {
+        const href = URL.createObjectURL(new Blob([text], { type: "application/toml" }));
+        Object.assign(document.createElement("a"), { href, download: name }).click();
+        setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    }
+
     // One figure. Its `data-state` goes from "starting" to "live", or to "picture" if the lab can't run.
     class Lab {
         constructor(figure) {
@@ -147,13 +207,14 @@
             return this.figure.querySelector(selector);
         }
 
-        setStatus(text) {
-            this.find(".lab-status").textContent = text;
+        setStatus(...parts) {
+            this.find(".lab-status").replaceChildren(...parts);
         }
 
         // Starts or restarts the lab. If the link is invalid, says why and opens the page's own run.
         async start(link = this.pageLink) {
-            if (!await this.startWorker(this.figure.dataset.module)) return;
+            this.link = null;
+            if (!await this.startWorker(this.figure.dataset.module, () => this.start(link))) return;
             if (!this.form) this.addControls();
             const reply = await this.open(link);
             if (reply.error) {
@@ -163,14 +224,14 @@
             this.showLive();
         }
 
-        // Replaces the worker with one that runs this module. Returns whether that succeeded.
-        async startWorker(moduleName) {
+        // Replaces the worker with one that runs this module. Returns whether that succeeded, and otherwise offers `retry`.
+        async startWorker(moduleName, retry) {
             this.figure.dataset.state = "starting";
             this.setStatus("Starting the lab…");
             this.worker?.stop();
             this.worker = null;
+            const missing = ["WebAssembly", "Worker"].find((name) => !window[name]);
             try {
-                const missing = ["WebAssembly", "Worker"].find((name) => !window[name]);
                 if (missing) throw new Error(`this browser has no ${missing}`);
                 const module = await loadModule(moduleName);
                 // The reader may have pressed Reset during the download.
@@ -178,14 +239,14 @@
                 this.worker = new LabWorker(module);
                 return true;
             } catch (error) {
-                this.showPicture(error.message);
+                this.showPicture(error.message, missing ? null : retry);
                 return false;
             }
         }
 
         // Continues in another module, because this one lacks the protocol that `message` needs.
         async switchModule({ module, handover }, message) {
-            if (!await this.startWorker(module)) return {};
+            if (!await this.startWorker(module, () => this.switchModule({ module, handover }, message))) return {};
             const reply = await this.send(handover ? { resume: [handover, this.columns, ROWS] } : message);
             this.showLive();
             return reply;
@@ -197,7 +258,7 @@
             this.setStatus(INSTRUCTIONS);
         }
 
-        showPicture(reason) {
+        showPicture(reason, retry) {
             this.worker?.stop();
             this.worker = this.screen = null;
             this.display.innerHTML = this.recordedPicture;
@@ -205,7 +266,8 @@
             // Reset is the only control that still works, so it must be in view.
             if (this.form) this.find("details").open = true;
             this.figure.ariaBusy = false;
-            this.setStatus(`A recorded picture. The live lab is not running: ${reason}.`);
+            const button = retry && Object.assign(document.createElement("button"), { textContent: "Try again", onclick: retry });
+            this.setStatus(`A recorded picture. The live lab is not running: ${reason}. `, button ?? "");
         }
 
         async open(link) {
@@ -223,12 +285,12 @@
             const worker = this.worker;
             if (!worker) return {};
             this.figure.ariaBusy = true;
-            const reply = await worker.call(message);
+            const reply = await worker.call([message, achievements.update()]);
             if (reply.switch) return this.switchModule(reply.switch, message);
             this.figure.ariaBusy = worker.pending.length > 0;
             if (reply.screen) this.show(reply.screen);
             if (reply.crash) this.showPicture(reply.crash);
-            if (reply === "leave") this.display.blur();
+            if (reply === "leave") this.find(":focus")?.blur();
             this.scheduleTick();
             return reply;
         }
@@ -241,33 +303,75 @@
             // The module escapes all text in the SVG.
             this.display.innerHTML = screen.svg;
             this.find(".lab-text").textContent = screen.text;
-            this.figure.dataset.digest = screen.digest;
-            if (changed((it) => it.controls)) this.showActions(screen.controls);
-            if (changed((it) => it.link.filter(([name]) => name === "seed" || name === "set"))) this.showSettings(screen.link);
+            Object.assign(this.figure.dataset, { digest: screen.digest, playing: screen.playing });
+            for (const row of this.figure.querySelectorAll("[data-row]")) {
+                const inRow = (shown) => shown.buttons.filter((button) => button.row === row.dataset.row);
+                if (changed(inRow)) this.showButtons(row, inRow(screen));
+            }
+            if (changed((shown) => shown.controls)) this.showActions(screen.controls);
+            if (changed((shown) => shown.link.filter(([name]) => name === "seed" || name === "set"))) this.showSettings(screen.link);
+            if (changed((shown) => shown.achievements)) achievements.update(screen.achievements);
+            this.showPrompt(screen);
+            if (screen.link.length > 0) this.updateAddress(screen);
+            screen.downloads.forEach(download);
+            if (screen.exercise) location.assign(new URL(`../../${window.seedbedExercises[screen.exercise] ?? "exercises.html"}`, MODULES_URL));
+        }
+
+        showButtons(element, buttons) {
+            const focused = element.querySelector(":focus")?.textContent;
+            element.replaceChildren(...buttons.map(({ row, label, is_chosen: isChosen, is_enabled: isEnabled }) => {
+                const button = Object.assign(document.createElement("button"), { textContent: label, disabled: !isEnabled });
+                if (isChosen) button.ariaPressed = true;
+                button.onclick = async (event) => {
+                    // After a click, keys go to the lab. A reader who tabbed to the button stays on it.
+                    if (event.detail > 0) this.focus();
+                    await this.request({ press: [row, label] });
+                    // That list is long enough to push the screen out of view.
+                    if (row === "ways") this.figure.scrollIntoView();
+                };
+                return button;
+            }));
+            if (focused === undefined) return;
+            const same = [...element.querySelectorAll(":enabled")].find((button) => button.textContent === focused);
+            (same ?? this.display).focus({ preventScroll: true });
         }
 
         showActions(controls) {
-            const buttons = controls.filter((control) => control.button).map((control) => {
-                const button = document.createElement("button");
-                button.textContent = control.button;
-                button.title = `${control.title} (${control.key})`;
-                button.onclick = (event) => {
-                    // After a click, keys go to the lab. A reader who tabbed to the button stays on it.
-                    if (event.detail > 0) this.focus();
-                    this.request({ action: control.id });
-                };
-                return button;
-            });
-            const labelled = (label) => buttons.find((button) => button.textContent === label);
-            // A page or a menu has no "next". Its few buttons all stay in view, so that it can be closed.
-            const main = labelled("next") ? LESSON_BUTTONS.map(labelled).filter(Boolean) : buttons;
-            if (this.find(".lab-buttons :focus, .lab-prompt :focus")) this.focus();
-            this.find(".lab-main").replaceChildren(...main);
-            this.find(".lab-rest").replaceChildren(...buttons.filter((button) => !main.includes(button)));
-            // A phone shows its keyboard only for a text field, so an open prompt gets one.
-            this.find(".lab-prompt").hidden = !labelled("erase");
-            const options = controls.map((control) => new Option(`${control.title} (${control.key})`, control.id));
+            const options = controls.map(({ id, title, key }) => new Option(key ? `${title} (${key})` : title, id));
             this.find("select").replaceChildren(new Option("Actions…", ""), ...options);
+        }
+
+        // A phone shows its keyboard only for a text field, so a prompt gets one, which has the same text.
+        showPrompt({ prompt, is_busy: isBusy }) {
+            const form = this.find(".lab-prompt");
+            if (prompt === null && form.contains(document.activeElement)) this.focus();
+            form.hidden = prompt === null;
+            // Until the lab has handled all input, the field is ahead of it.
+            const isAhead = isBusy || this.worker.pending.length > 0;
+            if (!isAhead && form.elements.text.value !== (prompt ?? "")) form.elements.text.value = prompt ?? "";
+        }
+
+        // Keeps the reader's work in the address. Another scenario gets its own entry in the history.
+        updateAddress({ link, playing }) {
+            const previous = this.link;
+            this.link = link;
+            if (!previous) return;
+            if (this.copiedQuery && this.copiedQuery !== queryOf(link)) {
+                this.copiedQuery = null;
+                this.setStatus(INSTRUCTIONS);
+            }
+            const saved = savedLinks[this.figure.id];
+            if (scenarioOf(link) !== scenarioOf(previous)) {
+                this.saveLink(previous);
+                this.saveLink(link, "pushState");
+            } else if (workOf(link) !== workOf(previous) || (saved && !playing && queryOf(saved) !== queryOf(link))) {
+                this.saveLink(link);
+            }
+        }
+
+        saveLink(link, method) {
+            savedLinks = { ...savedLinks, [this.figure.id]: link };
+            saveLinks(`#${this.figure.id}?${queryOf(link)}`, method);
         }
 
         showSettings(link) {
@@ -317,10 +421,16 @@
             this.figure.onkeydown = (event) => event.stopPropagation();
             new ResizeObserver(() => this.onResize()).observe(display);
 
-            this.find(".lab-prompt").onsubmit = (event) => {
+            const prompt = this.find(".lab-prompt");
+            prompt.oninput = ({ target }) => this.request({ type: target.value });
+            prompt.onkeydown = (event) => {
+                if (["Escape", "ArrowUp", "ArrowDown"].includes(event.key)) this.onKey(event);
+            };
+            prompt.onsubmit = (event) => {
                 event.preventDefault();
-                for (const key of [...event.target.elements.text.value, "Enter"]) this.request({ key });
-                event.target.reset();
+                this.request({ key: "Enter" });
+                // A line with a mistake comes back with the reply.
+                prompt.reset();
             };
             this.form = this.find(".lab-settings");
             this.form.onsubmit = (event) => {
@@ -339,7 +449,8 @@
                 this.focus();
             };
             this.find("[name=reset]").onclick = () => {
-                if (location.hash.startsWith(`#${this.figure.id}?`)) history.replaceState(null, "", `#${this.figure.id}`);
+                delete savedLinks[this.figure.id];
+                saveLinks(location.hash.startsWith(`#${this.figure.id}?`) ? `#${this.figure.id}` : location.href);
                 this.start();
             };
         }
@@ -360,9 +471,9 @@
             if (cell.every((index) => index >= 0)) this.request({ [kind]: cell });
         }
 
-        // The wheel scrolls the page unless the lab has the focus.
+        // The wheel scrolls the page unless the lab has the focus and a list to move through.
         onWheel(event) {
-            if (!this.worker || document.activeElement !== this.display || event.ctrlKey) return;
+            if (!this.screen?.takes_wheel || document.activeElement !== this.display || event.ctrlKey) return;
             event.preventDefault();
             this.wheelPixels = (this.wheelPixels ?? 0) + event.deltaY;
             if (Math.abs(this.wheelPixels) < WHEEL_PIXELS_PER_LINE) return;
@@ -377,22 +488,29 @@
             this.request({ resize: [columns, ROWS] });
         }
 
-        // Opens the changed run at the same virtual time. Its steps differ, so the step is dropped.
-        applySettings() {
+        // Returns a sentence about the changes that the link lacks, if there are any.
+        async linkCaveat() {
+            const { link_is_exact: isExact } = await this.send("check_link");
+            return isExact ? "" : " Some changes that you made among the panels are not included.";
+        }
+
+        // Opens the changed run at the same virtual time, and replays the commands. Its steps differ, so the step is dropped.
+        async applySettings() {
             const { seed, set } = this.form.elements;
-            const kept = this.screen.link.filter(([name]) => ["scenario", "at_ms", "keys"].includes(name));
+            const kept = this.screen.link.filter(([name]) => ["scenario", "at_ms", "keys", "do"].includes(name));
             const settings = set.value.split("\n").filter((line) => line.trim()).map((line) => ["set", line]);
-            this.open([...kept, ...settings, ["seed", seed.value.trim()]]);
+            const link = [...kept, ...settings, ["seed", seed.value.trim()]];
+            const caveat = await this.linkCaveat();
+            if ((await this.open(link)).screen) this.setStatus(caveat ? `Applied.${caveat}` : INSTRUCTIONS);
         }
 
         async copyLink() {
-            const { link_is_exact: isExact } = await this.send("check_link");
+            const caveat = await this.linkCaveat();
             if (!this.screen) return;
-            const parameters = new URLSearchParams(this.screen.link);
-            if (!isExact) parameters.delete("step");
-            history.replaceState(null, "", `#${this.figure.id}?${parameters}`.replaceAll("%2F", "/"));
+            const link = this.screen.link;
+            this.saveLink(caveat ? link.filter(([name]) => name !== "step") : link);
             const copied = await navigator.clipboard?.writeText(location.href).then(() => true, () => false);
-            const caveat = isExact ? "" : " It does not include the faults that you injected.";
+            this.copiedQuery = queryOf(link);
             this.setStatus(`The link is in the address bar${copied ? " and on the clipboard" : ""}.${caveat}`);
         }
     }
@@ -402,23 +520,29 @@
         return new Lab(figure);
     });
 
-    // A link is complete in itself, so the first lab opens it if the page no longer has the one that it names.
-    function followLink() {
+    // Shows what the history's entry has. A link is complete in itself, so the first lab opens it if the page no longer has the
+    // one that it names. An entry without links, such as that of a heading, takes over those of the last.
+    function followHistory() {
+        savedLinks = history.state?.labs ?? savedLinks;
         const [, number, query] = location.hash.match(/^#lab-(\d+)\?(.*)$/) ?? [];
-        const lab = labs[number - 1] ?? labs[0];
-        if (!number || !lab) return;
-        lab.figure.scrollIntoView();
-        lab.start([...new URLSearchParams(query)]);
+        const named = number && (labs[number - 1] ?? labs[0]);
+        if (named) savedLinks = { ...savedLinks, [named.figure.id]: [...new URLSearchParams(query)] };
+        for (const lab of labs.filter((lab) => lab === named || lab.link)) {
+            const link = savedLinks[lab.figure.id];
+            if (link && queryOf(link) !== queryOf(lab.link ?? [])) lab.start(link);
+        }
+        if (Object.keys(savedLinks).length > 0) saveLinks(location.href);
+        if (named) named.figure.scrollIntoView();
     }
 
     // The module is ready by the time the reader gets to a lab. If it fails to load, the lab tries again and says why.
     if (window.WebAssembly) for (const lab of labs) loadModule(lab.figure.dataset.module).catch(() => {});
-    followLink();
-    window.addEventListener("hashchange", followLink);
+    followHistory();
+    window.addEventListener("popstate", followHistory);
     for (const lab of labs) {
         new IntersectionObserver((entries) => {
             lab.visible = entries.at(-1).isIntersecting;
-            if (lab.visible && !lab.figure.dataset.state) lab.start();
+            if (lab.visible && !lab.figure.dataset.state) lab.start(savedLinks[lab.figure.id]);
             lab.scheduleTick();
         }, { rootMargin: "400px" }).observe(lab.figure);
     }

@@ -108,7 +108,7 @@ pub struct Show {
     pub lines: Option<Lines>,
 }
 
-/// `{{#lab SCENARIO [seed=N] [at_ms=N] [keys='KEYS'] [set='PATH=VALUE']…
+/// `{{#lab SCENARIO [seed=N] [at_ms=N] [keys='KEYS'] [set='PATH=VALUE']… [do='COMMAND']…
 /// [shows='TEXT']…}}`, or `#screen`, which also accepts `[size=WxH] [theme=NAME] [crop=true]`
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Screen {
@@ -120,6 +120,8 @@ pub struct Screen {
     pub at_ms: Option<u64>,
     /// The keys to press before the screen is captured.
     pub keys: String,
+    /// The lines to enter on the play screen, after the keys.
+    pub commands: Vec<String>,
     /// Changes to the scenario, each as `PATH=VALUE`.
     pub settings: Vec<String>,
     /// Phrases that the screen must contain.
@@ -289,9 +291,9 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
         "run" => &["seed", "change", "to", "part", "expect", "shows"],
         "show" => &["lines"],
         "screen" => &[
-            "seed", "at_ms", "keys", "set", "shows", "size", "theme", "crop",
+            "seed", "at_ms", "keys", "do", "set", "shows", "size", "theme", "crop",
         ],
-        "lab" => &["seed", "at_ms", "keys", "set", "shows"],
+        "lab" => &["seed", "at_ms", "keys", "do", "set", "shows"],
         "draw" => &[
             "seed", "change", "to", "from_ms", "to_ms", "around", "logs_ms", "versions",
         ],
@@ -430,6 +432,7 @@ struct Options {
     lines: Option<Lines>,
     at_ms: Option<u64>,
     keys: String,
+    commands: Vec<String>,
     size: Option<Size>,
     theme: Theme,
     crop: bool,
@@ -465,6 +468,7 @@ impl Options {
             "theme" => self.theme = value.parse()?,
             "crop" => self.crop = value.parse().map_err(|_| "`crop` is true or false")?,
             "at_ms" => self.at_ms = Some(whole_number(value)?),
+            "do" => self.commands.push(value.into()),
             "set" => self.set.push(value.into()),
             "seeds" => self.seeds = Some(value.parse()?),
             "from_ms" => self.from_ms = Some(whole_number(value)?),
@@ -488,6 +492,7 @@ impl Options {
             seed: self.seed,
             at_ms: self.at_ms,
             keys: self.keys,
+            commands: self.commands,
             settings: self.set,
             shows: self.shows,
             size: self.size,

@@ -2,6 +2,7 @@
 //! `lab.js` starts it. A screenshot is only a picture.
 
 use seedbed_book_lab::Module;
+use seedbed_lab::model::Playable;
 use seedbed_lab::text::explore_command;
 use seedbed_lab::theme::Theme;
 use seedbed_lab::web::{Link, Screen};
@@ -20,13 +21,24 @@ pub(crate) fn html(link: &Link, module: Module, screen: &Screen) -> String {
         module.name,
         screen.digest,
         screen.svg,
-        markup(&explore_command(
-            &link.scenario,
-            &link.settings,
-            link.seed,
-            link.at
-        )),
+        markup(&terminal_command(link)),
     )
+}
+
+/// Returns the command that opens a link's scenario, blank cluster or challenge in a terminal.
+pub(crate) fn terminal_command(link: &Link) -> String {
+    let explore = explore_command(&link.scenario, &link.settings, link.seed, link.at);
+    let subject = match Playable::find(&link.scenario) {
+        Some(Playable::Blank(blank)) => blank.name.to_owned(),
+        Some(Playable::Challenge(challenge)) => format!("--challenge {}", challenge.name),
+        None => return explore,
+    };
+    let command = explore.replacen(
+        &format!("explore {}", link.scenario),
+        &format!("play {subject}"),
+        1,
+    );
+    command.trim_end_matches(" --seed 1").to_owned()
 }
 
 /// Returns a picture of the lab as HTML that `lab.css` keeps legible on a phone. A picture in the

@@ -183,7 +183,7 @@ impl Lab for Catalog {
     }
 
     fn figure(&self, screen: &Screen) -> Result<String, String> {
-        let module = seedbed_book_lab::Module::for_scenario(&screen.scenario)?;
+        let module = seedbed_book_lab::SINGLE_LEADER.for_scenario(&screen.scenario)?;
         Ok(figure::html(
             &link(screen),
             module,
@@ -252,6 +252,7 @@ pub(crate) fn link(screen: &Screen) -> Link {
         at: screen.at_ms.map(Instant::from_millis),
         step: None,
         keys: screen.keys.clone(),
+        commands: screen.commands.clone(),
     }
 }
 

@@ -41,6 +41,35 @@ pub(crate) fn broken(site: &Path) -> io::Result<Vec<String>> {
     Ok(problems)
 }
 
+/// Returns the address within `site` of the section that lists each exercise, by its number.
+pub(crate) fn exercises(site: &Path) -> io::Result<BTreeMap<usize, String>> {
+    let (mut pages, mut addresses) = (BTreeMap::new(), BTreeMap::new());
+    read_pages(site, &mut pages)?;
+    pages.remove(&site.join("print.html"));
+    for (page, html) in pages {
+        let page = page
+            .strip_prefix(site)
+            .unwrap_or(&page)
+            .to_string_lossy()
+            .replace('\\', "/");
+        for (start, title) in html.match_indices("<strong>Exercise ") {
+            let number = html[start + title.len()..]
+                .split(':')
+                .next()
+                .and_then(|text| text.parse().ok());
+            let heading = html[..start]
+                .rsplit_once("<h2 id=\"")
+                .and_then(|(_, rest)| rest.split('"').next());
+            addresses.extend(
+                number.map(|number: usize| {
+                    (number, format!("{page}#{}", heading.unwrap_or_default()))
+                }),
+            );
+        }
+    }
+    Ok(addresses)
+}
+
 fn read_pages(folder: &Path, pages: &mut BTreeMap<PathBuf, String>) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
@@ -73,6 +102,19 @@ fn targets(html: &str) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_exercise_is_found_below_its_heading_and_not_on_the_print_page() {
+        let site = tempfile::tempdir().unwrap();
+        let html =
+            r#"<h2 id="a"><h2 id="exercises"><strong>Exercise 18: Route</strong><h2 id="c">"#;
+        fs::create_dir(site.path().join("part")).unwrap();
+        for page in ["part/b.html", "print.html"] {
+            fs::write(site.path().join(page), html).unwrap();
+        }
+        let expected = BTreeMap::from([(18, "part/b.html#exercises".to_owned())]);
+        assert_eq!(exercises(site.path()).unwrap(), expected);
+    }
 
     #[test]
     fn missing_files_and_anchors_are_reported() {

@@ -34,7 +34,12 @@ pub fn build_site(modules: Option<PathBuf>) -> anyhow::Result<()> {
         given => given,
     };
     if let Some(modules) = modules {
-        write_modules(&modules, &site.join("lab/modules"))?;
+        let exercises = links::exercises(&site).context("can't read the built pages")?;
+        write_modules(
+            &modules,
+            &site.join("lab/modules"),
+            &serde_json::to_string(&exercises)?,
+        )?;
     } else {
         writeln!(
             io::stderr(),
@@ -80,8 +85,9 @@ fn build_modules(root: &Path) -> anyhow::Result<PathBuf> {
     Ok(root.join(format!("target/wasm/{TARGET}/lab/examples")))
 }
 
-/// Packs each module in `from` into a script in `to`.
-fn write_modules(from: &Path, to: &Path) -> anyhow::Result<()> {
+/// Packs each module in `from` into a script in `to`. The script also has `exercises`, the JSON of the
+/// addresses to which lessons lead.
+fn write_modules(from: &Path, to: &Path, exercises: &str) -> anyhow::Result<()> {
     fs::create_dir_all(to).with_context(|| format!("can't create {}", to.display()))?;
     for module in Module::all() {
         let file = from.join(module.file_name());
@@ -92,8 +98,8 @@ fn write_modules(from: &Path, to: &Path) -> anyhow::Result<()> {
             file.display()
         );
         let script = to.join(format!("{}.js", module.name));
-        fs::write(&script, module_script(&bytes))
-            .with_context(|| format!("can't write {}", script.display()))?;
+        let text = module_script(&bytes) + &format!("window.seedbedExercises = {exercises};\n");
+        fs::write(&script, text).with_context(|| format!("can't write {}", script.display()))?;
     }
     Ok(())
 }

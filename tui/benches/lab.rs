@@ -159,11 +159,11 @@ fn measure_play() -> io::Result<()> {
         let solutions = challenge.solutions();
         let mut bench = open(Playable::Challenge(challenge.clone()), &solutions.attack);
         measure(&format!("{}: many", challenge.name), 1, || {
-            bench.enter("many")
+            bench.enter("many");
         })?;
         // An attack that finds nothing takes longest.
         measure(&format!("{}: attack", challenge.name), 1, || {
-            bench.enter(&solutions.defence)
+            bench.enter(&solutions.defence);
         })?;
         assert!(
             bench

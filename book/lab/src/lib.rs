@@ -5,8 +5,9 @@
 //! nodes of its protocols in [`exports!`], and the linker drops the nodes of all others. When a
 //! module is asked for a scenario that it cannot run, it replies with the module that can.
 //!
-//! Each instance holds one lab. The caller writes a JSON message to the address returned by
-//! [`buffer_resize`], calls [`respond`], and reads the JSON reply at [`buffer_address`]. A panic
+//! Each instance holds one lab. The caller writes a message and the reader's achievements, as a JSON
+//! array, to the address returned by [`buffer_resize`]. It then
+//! calls [`respond`], and reads the JSON reply at [`buffer_address`]. A panic
 //! traps, and leaves its message in the buffer as an error reply.
 //!
 //! [`scenario_count`] and [`digest_of`] let the regression suite compare these same modules with
@@ -24,6 +25,7 @@ use seedbed_explain::experiment::Variant;
 use seedbed_lab::host::Flow;
 use seedbed_lab::host::Handover;
 use seedbed_lab::layout::Size;
+use seedbed_lab::model::Achievements;
 use seedbed_lab::web::{Link, Request, Screen, WebLab};
 use seedbed_model::catalog::CATALOG;
 use seedbed_session::Keep;
@@ -80,7 +82,7 @@ enum Message {
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Reply {
-    Screen(Screen),
+    Screen(Box<Screen>),
     /// The caller must start this module, and send it the handover or else the same message again.
     Switch {
         module: &'static str,
@@ -123,31 +125,38 @@ fn handle(
     lab: &mut Option<WebLab>,
     message: &[u8],
 ) -> Result<Reply, String> {
-    let message = serde_json::from_slice(message).map_err(|error| error.to_string())?;
+    let (message, achievements): (Message, Achievements) =
+        serde_json::from_slice(message).map_err(|error| error.to_string())?;
+    // What a link replays is not the reader's own achievement.
+    let adopt = |lab: &mut WebLab| lab.host.model.achievements = achievements;
+    let screen = |lab: &WebLab| Reply::Screen(Box::new(lab.screen()));
     Ok(match (message, lab) {
         (Message::Open(parameters, width, height), lab) => {
             let link = Link::from_parameters(&parameters)?;
-            let needed = Module::for_scenario(&link.scenario)?;
+            let needed = module.for_scenario(&link.scenario)?;
             if needed.name != module.name {
                 return Ok(Reply::Switch {
                     module: needed.name,
                     handover: None,
                 });
             }
-            let opened = WebLab::open_with(nodes, &link, Size { width, height })?;
-            Reply::Screen(lab.insert(opened).screen())
+            let opened = lab.insert(WebLab::open_with(nodes, &link, Size { width, height })?);
+            adopt(opened);
+            screen(opened)
         }
         (Message::Resume(handover, width, height), lab) => {
-            let resumed = WebLab::resume(nodes, &handover, Size { width, height });
-            Reply::Screen(lab.insert(resumed).screen())
+            let resumed = lab.insert(WebLab::resume(nodes, &handover, Size { width, height }));
+            adopt(resumed);
+            screen(resumed)
         }
         (Message::Request(request), Some(lab)) => {
+            adopt(lab);
             match (lab.handle(request), lab.take_handover()) {
                 (_, Some(handover)) => Reply::Switch {
-                    module: Module::for_scenario(&handover.scenario)?.name,
+                    module: module.for_scenario(&handover.scenario)?.name,
                     handover: Some(handover),
                 },
-                (Flow::GoOn, None) => Reply::Screen(lab.screen()),
+                (Flow::GoOn, None) => screen(lab),
                 (Flow::Leave, None) => Reply::Leave,
             }
         }

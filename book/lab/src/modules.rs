@@ -3,6 +3,7 @@
 //! A new module needs a constant here, a file in `modules/` and an `[[example]]` in `Cargo.toml`.
 
 use seedbed_hosts::Nodes;
+use seedbed_lab::model::Playable;
 use seedbed_model::catalog;
 
 /// The WebAssembly module for one part of the book.
@@ -92,15 +93,22 @@ impl Module {
         MODULES.into_iter().chain([LAYERS, GROUPS])
     }
 
-    /// Finds the module that runs a scenario of the catalog.
+    /// Finds the module that runs a scenario of the catalog, a blank cluster or a challenge. An engine
+    /// runs in any module, and so in `self`.
     ///
     /// # Errors
     /// If the catalog has no such scenario, or no module has its protocol.
-    pub fn for_scenario(name: &str) -> Result<Self, String> {
-        let entry = catalog::find(name).map_err(|unknown| unknown.to_string())?;
-        let protocol = entry.load().cluster.protocol;
-        let prefix = if protocol.is_layered() { "+" } else { "" };
-        let protocol = format!("{prefix}{}", protocol.name());
+    pub fn for_scenario(self, name: &str) -> Result<Self, String> {
+        let protocol = match Playable::find(name).map(|playable| playable.protocol()) {
+            Some(None) => return Ok(self),
+            Some(Some(protocol)) => protocol.to_owned(),
+            None => {
+                let entry = catalog::find(name).map_err(|unknown| unknown.to_string())?;
+                let protocol = entry.load().cluster.protocol;
+                let prefix = if protocol.is_layered() { "+" } else { "" };
+                format!("{prefix}{}", protocol.name())
+            }
+        };
         Self::all()
             .find(|module| module.protocols.contains(&protocol.as_str()))
             .ok_or_else(|| format!("no module of the lab has the protocol `{protocol}`"))

@@ -13,7 +13,7 @@ export const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 export const SITE = path.join(ROOT, "target/book");
 export const OUTPUT = path.join(ROOT, "target/book-test");
 export const DESKTOP = { viewport: { width: 1280, height: 900 } };
-export const PHONE = { viewport: { width: 375, height: 740 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
+export const PHONE = { viewport: { width: 390, height: 740 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
 
 const CONTENT_TYPES = { ".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml" };
 const { chromium } = createRequire(path.join(ROOT, "target/book-tools/"))("playwright-core");
@@ -82,7 +82,7 @@ export class Lab {
     static async on(page, index = 0) {
         const figure = page.locator("figure.lab").nth(index);
         await figure.evaluate((element) => element.scrollIntoView());
-        const lab = Object.assign(new Lab(), { page, figure, display: figure.locator(".lab-screen") });
+        const lab = Object.assign(new Lab(), { page, figure, display: figure.locator(".lab-screen"), field: figure.locator(".lab-prompt input") });
         await lab.idle();
         return lab;
     }
@@ -90,6 +90,31 @@ export class Lab {
     async idle() {
         const isIdle = (figure) => figure.ariaBusy === "false" && figure.dataset.state !== "starting";
         await this.page.waitForFunction(isIdle, await this.figure.elementHandle());
+    }
+
+    /** Waits until a command has been carried out, and its picture has stopped moving. */
+    async settled() {
+        await this.idle();
+        const isStill = (figure) => figure.ariaBusy === "false" && figure.dataset.playing === "false";
+        await this.page.waitForFunction(isStill, await this.figure.elementHandle());
+    }
+
+    shows(hasText) {
+        return this.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
+    }
+
+    /** Enters a line in the text field. */
+    async enter(line) {
+        await this.field.fill(line);
+        await this.field.press("Enter");
+        await this.settled();
+    }
+
+    async tap(...labels) {
+        for (const label of labels) {
+            await this.button(label).first().tap();
+            await this.settled();
+        }
     }
 
     async text(selector = ".lab-text") {

@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 
 import { DESKTOP, Lab, OUTPUT, PHONE, ROOT, SITE, seedbed, shutDown, withPage } from "./harness.mjs";
+import { playTests } from "./play.mjs";
 
 // This page has one lab, which opens this scenario at 70 ms.
 const PAGE = "contributing/book.html";
@@ -94,7 +95,7 @@ describe("the lab in the page", () => {
         await lab.idle();
         await lab.press("Tab");
         assert.equal(await page.evaluate(() => document.activeElement.textContent), "back");
-        assert(page.url().endsWith(PAGE), "an arrow key turned the page");
+        assert(new URL(page.url()).pathname.endsWith(PAGE), "an arrow key turned the page");
     }));
 
     test("plays to the same end as a native run, and opens the catalog", () => withLab(DESKTOP, async (lab) => {
@@ -110,12 +111,11 @@ describe("the lab in the page", () => {
     }));
 
     test("plays a lesson up to its next moment", () => withLab(DESKTOP, async (lab, page) => {
-        const shows = (hasText) => lab.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
         await lab.button("Catalog").click();
         await lab.press(..."/ddia/5-3", "Enter");
-        await shows(/n (show me|skip)/);
+        await lab.shows(/n (show me|skip)/);
         await lab.press("n", "n");
-        await shows("15.7 ms (2 of");
+        await lab.shows("15.7 ms (2 of");
         // The page's clock moves only when the test says so, so a slow machine skips no frame.
         await lab.idle();
         await page.evaluate(() => {
@@ -132,7 +132,7 @@ describe("the lab in the page", () => {
             await page.waitForTimeout(50);
         }
         assert(screens.size > 1, "the lab cut to the moment");
-        await shows("stale read");
+        await lab.shows("stale read");
 
         // Each band has a colour for light pages.
         await page.emulateMedia({ colorScheme: "light" });
@@ -143,7 +143,6 @@ describe("the lab in the page", () => {
     }));
 
     test("shows each subject's picture, and the gain of a change", () => withLab(DESKTOP, async (lab) => {
-        const shows = (hasText) => lab.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
         for (const [scenario, picture] of [
             ["load/open-and-closed", "p99"],
             ["storage/b-tree-and-lsm-tree", "memtable"],
@@ -152,15 +151,15 @@ describe("the lab in the page", () => {
         ]) {
             await lab.button("Catalog").click();
             await lab.press(..."/" + scenario, "Enter");
-            await shows(/n (show me|skip)/);
+            await lab.shows(/n (show me|skip)/);
             await lab.press("Z");
-            await shows("Question");
+            await lab.shows("Question");
             await lab.idle();
             await lab.press("n");
-            await shows(picture);
+            await lab.shows(picture);
         }
         await lab.press("A");
-        await shows(/Cure: [^]*(gain|✓) /);
+        await lab.shows(/Cure: [^]*(gain|✓) /);
     }));
 
     test("takes clicks and the wheel, and reads in both themes", () => withLab(DESKTOP, async (lab, page) => {
@@ -195,30 +194,20 @@ describe("the lab in the page", () => {
     test("shows only the buttons of a lesson, and goes back by one moment", () => withPage(DESKTOP, async (page) => {
         await page.goto("replication-lag/reading-your-own-writes.html");
         const lab = await Lab.on(page);
-        const visible = () => lab.figure.locator(":is(button, select, input):visible").allTextContents();
-        const shows = (hasText) => lab.figure.locator(".lab-text", { hasText }).waitFor({ state: "attached" });
-        assert.deepEqual(await visible(), ["back", "next", "why", "suggestion"]);
+        const visible = () => lab.figure.locator(":is(button, select, input):visible:not([data-row=answers] *)").allTextContents();
+        assert.deepEqual(await visible(), ["back", "next", "why", "suggestion", "play from here"]);
         for (const [label, moment] of [["next", 1], ["next", 2], ["next", 3], ["back", 2], ["next", 3]]) {
             await lab.button(label).click();
-            await shows(`(${moment} of`);
+            await lab.shows(`(${moment} of`);
         }
+        await lab.button("next").click();
         await lab.button("why").click();
         await lab.button("close").click();
         await lab.button("suggestion").click();
-        await shows("gain");
+        await lab.shows("gain");
     }));
 
-    test("takes typed text on a phone", () => withPage(PHONE, async (page) => {
-        await page.goto("storage/b-tree.html");
-        const lab = await Lab.on(page);
-        await lab.button("next").tap();
-        await lab.expand();
-        await lab.button("command").tap();
-        await lab.figure.locator(".lab-prompt input").fill("put yuzu 1");
-        await page.screenshot({ path: path.join(OUTPUT, "phone-prompt.png") });
-        await lab.button("Enter").tap();
-        assert.match(await lab.text(), /yuzu/);
-    }));
+    playTests();
 
     test("has screenshots that follow the theme and are legible on a phone", () => withPage(PHONE, async (page) => {
         for (const name of ["storage/b-tree.html", "lab.html"]) {
@@ -235,7 +224,7 @@ describe("the lab in the page", () => {
         }
     }));
 
-    test("makes links with the scenario, settings, seed and moment", () => withLab(DESKTOP, async (lab, page) => {
+    test("makes links with the scenario, settings, faults, seed and moment", () => withLab(DESKTOP, async (lab, page) => {
         const [seed, setting] = ["18446744073709551615", 'heartbeat = "7ms"'];
         const scenario = path.join(OUTPUT, "changed.toml");
         fs.writeFileSync(scenario, seedbed("show", SCENARIO, "--set", setting));
@@ -243,10 +232,11 @@ describe("the lab in the page", () => {
         await lab.figure.locator("[name=seed]").fill(seed);
         await lab.figure.locator("[name=set]").fill("hartbeat=7ms");
         await lab.button("Apply").click();
-        assert.match(await lab.text(".lab-error"), /heartbeat/);
+        await lab.figure.locator(".lab-error", { hasText: "heartbeat" }).waitFor();
         assert.equal(await lab.digest(), nativeDigest(""));
         await lab.figure.locator("[name=set]").fill(setting);
         await lab.button("Apply").click();
+        await page.waitForURL(/heartbeat/);
         await lab.display.focus();
         await lab.press(..."hhh6");
         const [link, screen] = [await lab.link(), await lab.text()];
@@ -256,8 +246,15 @@ describe("the lab in the page", () => {
         assert.equal(await lab.digest(), nativeDigest("hhh", { scenario, seed }));
         await lab.expand();
         await lab.button("crash").click();
-        await lab.link();
-        assert.match(await lab.text(".lab-status"), /does not include the faults/);
+        const crashed = await lab.digest();
+        await page.reload();
+        assert.equal(await (await Lab.on(page)).digest(), crashed);
+        await lab.expand();
+        await lab.button("Settings").click();
+        await lab.figure.locator("[name=seed]").fill("2");
+        await lab.button("Apply").click();
+        await lab.shows("seed 2");
+        assert.match(await lab.text(), /× leader/);
 
         await page.goto(`${PAGE}#lab-9?scenario=ddia/5-3&seed=<b>x</b>`);
         await lab.figure.getByText('must be a whole number, not "<b>x</b>"').waitFor();
@@ -302,6 +299,7 @@ describe("the lab in the page", () => {
                 return { ...element.dataset };
             });
             assert.equal(await (await Lab.on(page)).digest(), recordedDigest, link);
+            assert.equal(await page.locator(".lab-error").textContent(), "", link);
         }
         t.diagnostic(`${figures.length} labs`);
     }));

@@ -174,10 +174,10 @@ impl Challenge {
         let service = table.or("serves", parse_moves(SERVICE).expect("it is valid"), moves);
         let (mut other_attacks, mut weak_defence) = (Vec::new(), Vec::new());
         let attack = half(table, "attack", "moves", moves, |table| {
-            other_attacks = table.or("others", Vec::new(), attacks)
+            other_attacks = table.or("others", Vec::new(), attacks);
         });
         let defence = half(table, "defence", "set", strings, |table| {
-            weak_defence = table.or("weak", Vec::new(), strings)
+            weak_defence = table.or("weak", Vec::new(), strings);
         });
         let attack = attack?;
         Some(Self {
@@ -284,7 +284,7 @@ fn moves(value: &Value<'_>) -> Option<Vec<Move>> {
             problem
                 .help(why)
                 .expected("commands, separated by semicolons")
-        })
+        });
     };
     parsed.map_err(report).ok()
 }

@@ -510,8 +510,13 @@ impl Cluster {
         let awaited = scenario
             .family()
             .awaited(scenario, scenario.leader(), &names);
-        let changes =
-            Some(describe_assignments(design.assignments())).filter(|changes| !changes.is_empty());
+        let path = |assignment: &str| assignment.split('=').next().map(str::to_owned);
+        let mut latest: Vec<String> = Vec::new();
+        for assignment in design.assignments() {
+            latest.retain(|earlier| path(earlier) != path(assignment) || assignment.contains("+="));
+            latest.push(assignment.clone());
+        }
+        let changes = Some(describe_assignments(&latest)).filter(|changes| !changes.is_empty());
         changes
             .or(awaited.map(|awaited| format!("writes wait for {awaited}")))
             .unwrap_or_default()

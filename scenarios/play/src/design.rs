@@ -1,4 +1,8 @@
 //! The cluster on which moves are made: where it came from, and the settings that were changed.
+#![expect(
+    clippy::disallowed_types,
+    reason = "the lock guards only a cache of parsed requests, which no run can observe"
+)]
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
@@ -122,7 +126,7 @@ impl Design {
             // A blank cluster names its replicas and their links, so a new number needs a new text.
             match (origin.blank, assignment.strip_prefix("replicas=")) {
                 (Some(blank), Some(count)) => {
-                    variant = variant.with_text(&blank.text(replica_count(count)?))?
+                    variant = variant.with_text(&blank.text(replica_count(count)?))?;
                 }
                 _ => edits.push(assignment.clone()),
             }

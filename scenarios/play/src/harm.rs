@@ -93,11 +93,14 @@ impl Harm {
 
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         let identity = |harm: &Self| {
-            (
-                harm.incident.kind,
-                harm.incident.operation,
-                harm.incident.event,
-            )
+            // The event at which an operation's harm shows may move as the run goes on.
+            let IncidentView {
+                kind,
+                operation,
+                event,
+                ..
+            } = *harm.incident;
+            (kind, operation.ok_or(event))
         };
         identity(self) == identity(other)
             || self.broken == [Guarantee::Measure(DISCARDED)] && self.broken == other.broken
@@ -120,7 +123,13 @@ pub(crate) fn so_far(run: &Run, finished: &Session) -> Vec<Harm> {
             .all(seedbed_model::file::model::is_clock_fault);
     let mut harms = Vec::new();
     for incident in finished.incidents() {
-        if incident.event <= present && (is_quiet || incident.kind != IncidentKind::Divergence) {
+        let has_happened = match incident.kind {
+            IncidentKind::Divergence => is_quiet && incident.event <= present,
+            // A loss may be dated at the later event that reveals it.
+            IncidentKind::LostWrite => is_quiet || incident.event <= present,
+            _ => incident.event <= present,
+        };
+        if has_happened {
             let halt = halt_summary(run).filter(|_| incident.kind == IncidentKind::NoRecovery);
             let summary = halt.map_or_else(|| people.name(&incident.summary), Into::into);
             harms.push(Harm {
@@ -209,7 +218,7 @@ fn stale_reads(run: &Run) -> Option<Vec<Behind>> {
     let mut stale = Vec::new();
     let history = run.session.evidence().history();
     measures::each_read(history, &Setting::default(), |read| {
-        stale.extend((read.versions > 0).then_some(read))
+        stale.extend((read.versions > 0).then_some(read));
     })?;
     Some(stale)
 }
@@ -315,7 +324,9 @@ pub(crate) fn guarantees(
     let mut marks = Vec::new();
 
     let is_undecided = Guarantee::Check("durability").is_undecided_in(finished);
+    let will_lose = finished.incidents().iter().any(|it| it.kind == LostWrite);
     match count(LostWrite) {
+        0 if will_lose => marks.push(Sign::Trouble.mark("a write is at risk")),
         0 if !has_keys || count(IncidentKind::ConflictingWrites) > 0 => {}
         0 if is_undecided => marks.push(Sign::Trouble.mark("lost writes not checked")),
         0 => marks.push(Sign::Protection.mark("no write lost")),
@@ -323,7 +334,7 @@ pub(crate) fn guarantees(
     }
     match count(StaleRead) {
         0 if has_keys && stale_reads(run).is_some() => {
-            marks.push(Sign::Protection.mark("no stale read"))
+            marks.push(Sign::Protection.mark("no stale read"));
         }
         0 => {}
         _ => marks.push(tally(StaleRead)),

@@ -70,7 +70,7 @@ pub struct Play {
 #[derive(Clone)]
 enum State {
     Cluster(Box<Cluster>),
-    Engine(Engine),
+    Engine(Box<Engine>),
 }
 
 /// A file that a command asks to have written.
@@ -206,7 +206,7 @@ impl Play {
 
     pub fn engine(playground: Playground) -> Self {
         Self {
-            state: State::Engine(Engine::new(playground)),
+            state: State::Engine(Box::new(Engine::new(playground))),
             earlier: Vec::new(),
         }
     }

@@ -3,7 +3,7 @@
 use seedbed_text::near::alternatives;
 use seedbed_text::words::counted;
 
-use crate::command::{FORMS, Move};
+use crate::command::{FORMS, Form, Move};
 use crate::run::Run;
 
 /// The parts of a command that rules can allow besides verbs, each with its name in a refusal.
@@ -35,7 +35,7 @@ impl Rules {
     pub(crate) fn all_words() -> impl Iterator<Item = &'static str> {
         let moves = FORMS
             .iter()
-            .map(|form| form.verb())
+            .map(Form::verb)
             .take_while(|verb| *verb != "set");
         moves.chain(OPTIONS.map(|(word, _)| word))
     }

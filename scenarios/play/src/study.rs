@@ -5,7 +5,6 @@ use seedbed_checkers::bounds::{Bound, Subject};
 use seedbed_explain::experiment::{SavedAs, Variant};
 use seedbed_explain::lesson::{Effects, Figures, People, explain_symptom};
 use seedbed_explain::search::why;
-use seedbed_model::file::duration::parse_nanos;
 use seedbed_model::file::{self, Scenario};
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{Instant, Seed, Span};
@@ -48,15 +47,13 @@ pub(crate) fn explain(game: &Game) -> Result<Note, String> {
         capital(&harm.incident.title),
         harm.incident.summary
     ));
-    let mut cause =
-        Vec::from_iter(explanation.cause.iter().map(|statement| {
-            with_open_end(&people.name(&statement.text).to_string(), game.run.now())
-        }));
+    let statements = explanation.cause.iter();
+    let mut cause = Vec::from_iter(statements.map(|it| people.name(&it.text).to_string()));
     // These measures name no event to trace, and each has only one cause.
     match harm.broken[..] {
         [Guarantee::Measure(harm::DISCARDED)] => cause = DISCARD_CAUSE.map(str::to_owned).into(),
         [Guarantee::Measure(harm::TWO_LEADERS)] => {
-            cause = TWO_LEADERS_CAUSE.map(str::to_owned).into()
+            cause = TWO_LEADERS_CAUSE.map(str::to_owned).into();
         }
         _ => {}
     }
@@ -65,23 +62,6 @@ pub(crate) fn explain(game: &Game) -> Result<Note, String> {
         lines: [heading].into_iter().chain(cause).collect(),
         ..Note::default()
     })
-}
-
-/// Rewrites a period such as `from 500 ms to 1003 ms` that ends after `now`. The explained run has
-/// lifted the faults that are still active.
-fn with_open_end(statement: &str, now: Instant) -> String {
-    let words = Vec::from_iter(statement.split(' '));
-    for period in words.windows(6) {
-        if let ["from", _, _, "to", number, unit] = period {
-            let unit = unit.trim_end_matches(['.', ':', ',']);
-            if parse_nanos(&format!("{number}{unit}"))
-                .is_ok_and(|end| end.unsigned_abs() > now.as_nanos())
-            {
-                return statement.replace(&format!(" to {number} {unit}"), " until now");
-            }
-        }
-    }
-    statement.to_owned()
 }
 
 /// Makes moves without recording their results. Those that are impossible do nothing.
@@ -271,13 +251,11 @@ fn with_expectations(game: &Game, concluded: &Run, form: SavedAs) -> Result<Scen
     let is_regression = form == SavedAs::Failing;
     // A cure may refuse the requests that another check needs.
     scenario.expectations.retain(|expectation| {
-        match report
-            .verdict(expectation.id())
-            .and_then(|verdict| verdict.outcome())
-        {
-            Some(holds) => !holds || !is_regression,
-            None => false,
-        }
+        let Some(verdict) = report.verdict(expectation.id()) else {
+            return false;
+        };
+        let outcome = verdict.outcome();
+        outcome.is_some_and(|holds| !holds || !is_regression)
     });
     let main = game.main_harm().map_or(&[][..], |harm| &harm.broken);
     for measure in harm::MEASURES {

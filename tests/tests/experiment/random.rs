@@ -10,7 +10,7 @@ use seedbed_model::catalog::CATALOG;
 use seedbed_model::file::Protocols;
 use seedbed_model::file::edit;
 use seedbed_model::nemesis::all_kinds;
-use seedbed_sim::{Seed, Span, Stream};
+use seedbed_sim::{Seed, Stream};
 use seedbed_test_size as size;
 
 use super::Branch;

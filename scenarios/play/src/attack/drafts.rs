@@ -123,7 +123,7 @@ impl Drafts {
             .random
             .pick(&self.known)
             .cloned()
-            .filter(|_| self.drawn % 3 != 0)
+            .filter(|_| !self.drawn.is_multiple_of(3))
         {
             Some(known) => {
                 moves = known;
@@ -139,7 +139,7 @@ impl Drafts {
         match (self.random.below(8), moves.get_mut(place)) {
             (0..=4, Some(Move::Wait(span))) => *span = Some(self.pick_wait()),
             (0..=4, Some(Move::CrashIn(_, operation))) => {
-                *operation = 1 + self.random.below(DISK_OPERATIONS_MAX) as u32
+                *operation = 1 + self.random.below(DISK_OPERATIONS_MAX) as u32;
             }
             (0..=1, Some(Move::Request(request))) => request.replica = self.pick_place(),
             (0..=1, Some(other)) => {

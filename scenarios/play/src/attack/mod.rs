@@ -174,7 +174,7 @@ impl Attack {
             Some(game) => (shrinking.game, shrinking.failures) = (game, 0),
             None => {
                 (shrinking.tried, shrinking.failures) =
-                    (shrinking.tried + 1, shrinking.failures + 1)
+                    (shrinking.tried + 1, shrinking.failures + 1);
             }
         }
         self.shrinking = Some(shrinking);

@@ -160,10 +160,10 @@ fn command(text: &str) -> Result<Command, String> {
         ("attack", []) => Some(Command::Attack),
         ("hint", []) => Some(Command::Hint),
         ("save", [file]) if !file.is("--regression") => {
-            Some(Command::Save(file.text.clone(), SavedAs::Pinned))
+            Some(Command::Save(scenario_file(&file.text), SavedAs::Pinned))
         }
         ("save", [file, flag] | [flag, file]) if flag.is("--regression") => {
-            Some(Command::Save(file.text.clone(), SavedAs::Failing))
+            Some(Command::Save(scenario_file(&file.text), SavedAs::Failing))
         }
         ("undo", _) => return Err("Expected `undo` alone on its line.".to_owned()),
         (verb, _) => fault(verb, arguments)?.map(Command::Move),
@@ -324,7 +324,7 @@ fn assignments(text: &str) -> Result<Option<Vec<String>>, String> {
             Some(last)
                 if is_open(last) && (piece.starts_with(['=', '+']) || last.ends_with('=')) =>
             {
-                *last += piece
+                *last += piece;
             }
             _ if piece.is_empty() => {}
             _ => assignments.push(piece.to_owned()),
@@ -338,6 +338,11 @@ fn assignments(text: &str) -> Result<Option<Vec<String>>, String> {
         })
     };
     Ok(assignments.iter().map(in_full).collect())
+}
+
+/// Returns a file name by which other commands recognise a scenario.
+fn scenario_file(name: &str) -> String {
+    format!("{}.toml", name.strip_suffix(".toml").unwrap_or(name))
 }
 
 #[cfg(test)]

@@ -163,7 +163,7 @@ impl Run {
             scenario.steps.push(Step {
                 when: When::At(at),
                 ..step
-            })
+            });
         });
         // The request begins when its client has finished the previous one.
         let is_done = |run: &Self| {

@@ -162,8 +162,14 @@ impl Watch {
                 _ => {}
             }
             // A client may ask several servers at once. The one that counts is the last to answer in time.
-            if let Some(operation) = operation.filter(|_| record.kind == RecordKind::Deliver && scenario.client(node).is_some())
-                && run.history().operation(operation).completed.as_ref().is_none_or(|end| end.by > heard.event)
+            if let Some(operation) = operation
+                .filter(|_| record.kind == RecordKind::Deliver && scenario.client(node).is_some())
+                && run
+                    .history()
+                    .operation(operation)
+                    .completed
+                    .as_ref()
+                    .is_none_or(|end| end.by > heard.event)
             {
                 Arc::make_mut(&mut self.asked).insert(operation, record.peer);
             }
@@ -260,7 +266,7 @@ impl Watch {
         if is_same || scenario.replica(node).is_none() {
             return;
         }
-        let (index, is_down) = (node.index(), run.node_state(node) == NodeState::Down);
+        let index = node.index();
         for position in 0..self.keys.len() {
             let key = Arc::clone(&self.keys[position]);
             let mut moment = Moment {
@@ -268,10 +274,12 @@ impl Watch {
                 read: None,
                 ..key.now().clone()
             };
-            if let Some(value) = self.read(node, &key.name, run) {
+            // A replica that is still starting has no value to show yet.
+            let value = self.read(node, &key.name, run);
+            moment.is_down[index] = value.is_none();
+            if let Some(value) = value {
                 moment.values[index] = value;
             }
-            moment.is_down[index] = is_down;
             let state = |moment: &Moment| (moment.values[index].clone(), moment.is_down[index]);
             if state(&moment) == state(key.now()) {
                 continue;

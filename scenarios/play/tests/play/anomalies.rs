@@ -2,6 +2,7 @@
 
 use seedbed_explain::experiment::Variant;
 use seedbed_play::Play;
+use seedbed_play::view::Picture;
 use seedbed_session::{Keep, Session};
 use seedbed_sim::Seed;
 
@@ -71,12 +72,34 @@ fn two_crashes_make_a_quorum_fail() {
 }
 
 #[test]
-fn why_gives_no_end_to_a_fault_that_is_still_active() {
+fn a_lost_write_stays_lost_and_a_wiped_replica_starts_empty() {
     let mut play = blank("single-leader", SEED);
-    let active = enter(&mut play, "cut a; put x 1; wait 2s; why");
-    assert!(active.contains("split from 500 ms until now"), "{active}");
-    let healed = enter(&mut play, "heal; wait 1s; why");
-    assert!(healed.contains("split from 500 ms to 250"), "{healed}");
+    enter(
+        &mut play,
+        "set replicas=1 apply_on_receipt= volatile_log=true; put x 1",
+    );
+    for line in ["crash a", "restart a", "wait 2s", "wipe a"] {
+        enter(&mut play, line);
+        let view = play.view();
+        let Picture::Cluster(picture) = view.picture(usize::MAX) else {
+            panic!("it is a cluster");
+        };
+        assert_eq!(
+            picture.guarantees[0].words.to_string(),
+            "1 lost write",
+            "{line}"
+        );
+        let values = picture.pasts[0]
+            .moments
+            .iter()
+            .map(|moment| &moment.values[0]);
+        let mut later = values.skip_while(|value| value.is_some()).flatten();
+        assert!(later.all(|value| value.hue.is_none()), "{line}");
+    }
+    assert_eq!(
+        play.enter("save lost.rs").unwrap().1[0].name,
+        "lost.rs.toml"
+    );
 }
 
 #[test]

@@ -73,7 +73,7 @@ fn engines() {
 fn play_cluster(kind: &str) {
     let mut checked = 0;
     play_randomly(kind, CLUSTER_COMMANDS, |play, _| {
-        checked += compare_with_replay(kind, play)
+        checked += compare_with_replay(kind, play);
     });
     assert!(checked > 0, "{kind} never held a value");
 }

@@ -371,7 +371,14 @@ fn draw_offers(play: &PlayScreen, area: Rect, canvas: &mut Canvas<'_>) -> bool {
         let pieces = [
             ("‹", Tint::Dim),
             (offer.label.trim_end(), tint),
-            ("›", Tint::Dim),
+            (
+                if offer.label.ends_with([' ', '=']) {
+                    " …›"
+                } else {
+                    "›"
+                },
+                Tint::Dim,
+            ),
         ];
         canvas.button(
             &mut line,

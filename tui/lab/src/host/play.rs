@@ -52,7 +52,7 @@ impl Host {
                 self.handover = Some(Handover {
                     scenario,
                     suggestion: None,
-                })
+                });
             }
             Err(Refusal::Other(why)) => receive(&mut self.model, Reply::Refused(why)),
         }

@@ -307,7 +307,7 @@ impl WebLab {
                 self.host.stop();
             }
             Request::Tick(_) | Request::Resize(..) | Request::Catalog => {
-                flow = self.carry_out(request)
+                flow = self.carry_out(request);
             }
             _ => self.waiting.push_back(request),
         }

@@ -83,7 +83,7 @@ impl Engines<'_> {
                 .and_then(|inside| inside.keys.as_ref())
             {
                 Some(view) => {
-                    keys::draw(theme, std::slice::from_ref(view), self.detail, area, buffer)
+                    keys::draw(theme, std::slice::from_ref(view), self.detail, area, buffer);
                 }
                 None => self.draw_one(&mut Canvas::new(theme, area, buffer), store),
             }

@@ -19,6 +19,7 @@ use ratatui::layout::Rect;
 use seedbed_play::Thing;
 use seedbed_play::view::{ClusterPicture, Message, Scene};
 use seedbed_sim::Instant;
+use seedbed_view::view::marks::{Mark, Sign};
 
 use self::servers::Servers;
 use super::Hit;
@@ -99,7 +100,15 @@ impl Figure<'_> {
         }
         y += gaps[0];
         let mut x = 1;
-        for mark in &self.picture.guarantees {
+        // On a narrow screen, what holds gives way to what does not.
+        let mut marks = Vec::from_iter(&self.picture.guarantees);
+        let columns = |marks: &[&Mark]| marks.iter().map(|it| width(&it.words) + 5).sum::<i32>();
+        while columns(&marks) - 2 > canvas.width
+            && let Some(index) = marks.iter().rposition(|it| it.sign == Sign::Protection)
+        {
+            marks.remove(index);
+        }
+        for mark in marks {
             x += canvas.mark(point(x, y), mark) + 3;
         }
         let height = (y + 1).min(canvas.height) as u16;
