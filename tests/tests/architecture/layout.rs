@@ -58,7 +58,7 @@ fn the_page_lists_every_crate_of_the_workspace() {
         .chain(["sim/madsim"])
         .collect();
     assert_eq!(members, rows().map(|(folder, _)| folder).collect());
-    assert_eq!(libraries().count(), 43);
+    assert_eq!(libraries().count(), 44);
 }
 
 #[test]

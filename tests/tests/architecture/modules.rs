@@ -378,8 +378,9 @@ fn the_program_draws_views_and_computes_no_meaning() {
         .map(|it| production(&format!("tui/lab/src/{it}")))
         .concat();
     name_only(&panels, "seedbed_view", &["view"]);
+    name_only(&panels, "seedbed_play", &["view", "Thing", "Vocabulary"]);
     let others = libraries().filter_map(|it| it.strip_prefix("scenarios/"));
-    for name in others.filter(|it| !["text", "view"].contains(it)) {
+    for name in others.filter(|it| !["text", "view", "play"].contains(it)) {
         have_no_word(&panels, &[&format!("seedbed_{name}")]);
     }
 }

@@ -161,7 +161,9 @@ fn a_connection_keeps_its_order_when_a_message_is_intercepted() {
     let start = small("link = [{ from = 'leader', to = 'follower-1', delay = '150ms' }]").at(400);
     let times = |branch: &Branch| -> Vec<_> { replication(branch).iter().map(|it| it.1).collect() };
     let (before, count) = (replication(&start), times(&start).len());
-    let delivered = intercept(&start, before[1].0, MessageAction::DeliverNow);
+    let waiting = intercept(&start, before[1].0, MessageAction::DeliverNow);
+    assert_eq!(times(&waiting)[..2], [before[0].1; 2]);
+    let delivered = intercept(&waiting, before[0].0, MessageAction::DeliverNow);
     assert_eq!(times(&delivered), times(&start)[2..]);
 
     let held = intercept(&start, before[0].0, HOLD);

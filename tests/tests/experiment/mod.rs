@@ -127,17 +127,6 @@ impl Branch {
             .ruling()
             .unwrap()
     }
-
-    /// Returns the change that adds a step with these fields for the first client, just after now.
-    fn step(&self, fields: &str) -> Change {
-        let (at, client) = (
-            self.run.now().as_nanos() + 1,
-            &self.variant.scenario().clients[0].name,
-        );
-        Change::Set(vec![format!(
-            "step+={{ at = '{at}ns', client = '{client}', {fields} }}"
-        )])
-    }
 }
 
 /// Creates a branch with three replicas on 10 ms links, and one client that starts an operation

@@ -148,7 +148,9 @@ fn a_comparison_leads_with_what_the_change_repaired() {
 fn a_comparison_finds_an_added_operation_and_a_changed_value() {
     let left = Branch::of("ddia/5-3").at(500);
     let added = left
-        .change(&left.step("do = 'get', key = '55555'"))
+        .change(&set(
+            "step+={ at = '500ms', client = 'browser', do = 'get', key = '55555' }",
+        ))
         .finished();
     let reworded = left.change(&set("step.1.value=Sounds fine!")).finished();
     let left = left.finished();

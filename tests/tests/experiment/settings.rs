@@ -1,15 +1,22 @@
 //! Settings that change during a run.
 
+use seedbed_explain::experiment::Change;
 use seedbed_model::file;
 use seedbed_sim::{Instant, Span};
 
 use super::{Branch, from_now, small};
 
+/// Returns a small scenario with a scripted client.
+fn probed() -> Branch {
+    small("client = [{ name = 'probe' }]\n")
+}
+
 /// Returns the latency, in whole milliseconds, of a write that starts at 600 ms.
 fn write_millis(branch: Branch) -> u64 {
-    let branch = branch.at(600);
+    let probe =
+        ["step+={ at = '600ms', client = 'probe', do = 'put', key = 'probe', value = 'x' }"];
     let end = branch
-        .change(&branch.step("do = 'put', key = 'probe', value = 'x'"))
+        .change(&Change::Set(super::strings(&probe)))
         .finished();
     let operations = end.run.operations();
     let write = operations.iter().find(|it| &*it.key == "probe").unwrap();
@@ -50,15 +57,15 @@ fn routing_from_now_prevents_only_the_stale_reads_that_are_still_to_come() {
 
 #[test]
 fn acknowledgement_delays_and_timeouts_take_effect() {
-    assert_eq!(write_millis(small("")), 20);
+    assert_eq!(write_millis(probed()), 20);
     for (assignments, millis, restarts) in [
         (&["acknowledgement=all"][..], 40, 3),
         (&["network.delay=2ms"], 4, 0),
-        (&["link.leader.users-1.delay=3ms"], 6, 0),
-        (&["client_timeout=5ms"], 5, 1),
+        (&["link.leader.probe.delay=3ms"], 6, 0),
+        (&["client_timeout=5ms"], 5, 2),
         (&["network.delay=2ms", "acknowledgement=all"], 8, 3),
     ] {
-        let branch = small("").at(200).change(&from_now(assignments)).at(500);
+        let branch = probed().at(200).change(&from_now(assignments)).at(500);
         assert_eq!(
             branch
                 .view()
@@ -75,13 +82,13 @@ fn acknowledgement_delays_and_timeouts_take_effect() {
 
 #[test]
 fn a_smaller_quorum_stops_waiting_for_a_slow_replica() {
-    let text = small("");
+    let text = probed();
     let text = text.variant.text().replace(
         "\"single-leader\"",
         "'leaderless', write = 3, coordination = 'client'",
     );
     let start = Branch::of_text(&format!(
-        "{text}link = [{{ from = 'replica-3', to = 'users-1', delay = '90ms' }}]"
+        "{text}link = [{{ from = 'replica-3', to = 'probe', delay = '90ms' }}]"
     ))
     .at(200);
     let changed = write_millis(start.change(&from_now(&["write=1"])));
@@ -90,7 +97,7 @@ fn a_smaller_quorum_stops_waiting_for_a_slow_replica() {
 
 #[test]
 fn changes_accumulate_in_order_of_time_and_survive_rewinding() {
-    let late = small("").at(300).change(&from_now(&["network.delay=2ms"]));
+    let late = probed().at(300).change(&from_now(&["network.delay=2ms"]));
     late.refuses(&from_now(&["network.delay=2ms"]), "changes nothing");
     let both = late
         .at(150)

@@ -15,7 +15,7 @@ use super::query;
 /// The commands by purpose.
 #[rustfmt::skip]
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Learn", &["list", "explore", "run", "course", "lesson", "b-tree"]),
+    ("Learn", &["play", "list", "explore", "run", "course", "lesson", "b-tree"]),
     ("Experiment with designs", &["new", "show", "sweep", "merge", "compare", "shrink", "predict", "disks"]),
     ("Check your own system", &["rehearse", "check", "test", "evolve"]),
     ("Store, query and encode data", &["store", "query", "encode", "decode"]),
