@@ -1,6 +1,7 @@
 //! Words the result of a move, in one line.
 
 use seedbed_checkers::history::{Completion, Function, Operation};
+use seedbed_model::families::Ability;
 use seedbed_model::families::words::{delay, list};
 use seedbed_session::evidence::{shows, stored_key};
 use seedbed_sim::Span;
@@ -115,8 +116,14 @@ impl Effect<'_> {
             ),
             (Some(Completion::Ok(value)), Function::Read) => {
                 let value = value.as_ref().map_or("nothing".to_owned(), value_text);
+                // With quorums, the replica that answers may have got the value from another.
+                let link = if self.run.design.has(Ability::Levels) {
+                    "through"
+                } else {
+                    "from"
+                };
                 return vec![
-                    server.map_or(value.clone(), |server| format!("{value} from {server}")),
+                    server.map_or(value.clone(), |server| format!("{value} {link} {server}")),
                 ];
             }
             (Some(Completion::Ok(Some(value))), Function::Execute(_)) => value_text(value),

@@ -63,7 +63,7 @@ impl Offer {
     pub(crate) fn command(line: String) -> Self {
         Self {
             label: line.clone(),
-            is_complete: !line.ends_with(' '),
+            is_complete: !line.ends_with([' ', '=']),
             line,
         }
     }
@@ -268,8 +268,13 @@ impl Vocabulary {
                 .iter()
                 .any(|form| line.split(' ').take(2).any(|word| word == form.verb()))
         });
+        let remark = if lines.is_empty() {
+            ": this challenge allows no command for it"
+        } else {
+            ""
+        };
         Suggestions {
-            explanation,
+            explanation: explanation + remark,
             offers: lines.into_iter().map(Offer::command).collect(),
         }
     }

@@ -8,6 +8,7 @@ use seedbed_explain::search::why;
 use seedbed_model::file::{self, Scenario};
 use seedbed_session::{Keep, Session};
 use seedbed_sim::{Instant, Seed, Span};
+use seedbed_text::sentence::Part;
 use seedbed_text::visible;
 use seedbed_text::words::{capital, list};
 use seedbed_view::view::marks::{Mark, Sign};
@@ -48,7 +49,14 @@ pub(crate) fn explain(game: &Game) -> Result<Note, String> {
         harm.incident.summary
     ));
     let statements = explanation.cause.iter();
-    let mut cause = Vec::from_iter(statements.map(|it| people.name(&it.text).to_string()));
+    // The explained run lifts the active faults just after the present.
+    let present = game.run.now().since(Instant::ZERO);
+    let lifting = present + Span::from_nanos(1)..present + Span::from_millis(2);
+    let open_end = |part, _: &str| {
+        matches!(part, Part::Millis(at) if lifting.contains(&at)).then(|| "now".to_owned())
+    };
+    let mut cause =
+        Vec::from_iter(statements.map(|it| people.name(&it.text).render(open_end).to_string()));
     // These measures name no event to trace, and each has only one cause.
     match harm.broken[..] {
         [Guarantee::Measure(harm::DISCARDED)] => cause = DISCARD_CAUSE.map(str::to_owned).into(),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use seedbed_base::inspect::{Role, StoredValue};
 use seedbed_checkers::history::{Function, OperationId, Value, without_padding};
 use seedbed_model::cluster::values;
+use seedbed_model::families::Ability;
 use seedbed_model::file::Scenario;
 use seedbed_ordered::SortedMap;
 use seedbed_session::evidence::{Evidence, Fingerprint};
@@ -317,6 +318,17 @@ impl Watch {
                     .filter(|node| scenario.replica(*node).is_some())
                     .zip(key)
                 {
+                    // A quorum's read is marked on a replica that has its result, if one does.
+                    let (now, result) = (key.now(), operation.returned().map(value_text));
+                    let has_result = |node: &NodeId| {
+                        let value = &now.values[node.index()];
+                        !now.is_down[node.index()]
+                            && value.hue.map(|_| &value.text) == result.as_ref()
+                    };
+                    let has_quorums = scenario.descriptor().refuses(Ability::Levels).is_none();
+                    let replicas = run.replicas_at(scenario, &key.name, run.now());
+                    let mut holders = [node].into_iter().chain(replicas).filter(has_result);
+                    let node = holders.next().filter(|_| has_quorums).unwrap_or(node);
                     let moment = Moment {
                         read: Some((operation.id, node)),
                         ..key.now().clone()

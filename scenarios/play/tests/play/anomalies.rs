@@ -1,8 +1,9 @@
 //! The classic anomalies take a few commands on a blank cluster, and can be saved as tests.
 
 use seedbed_explain::experiment::Variant;
-use seedbed_play::Play;
+use seedbed_hosts::Nodes;
 use seedbed_play::view::Picture;
+use seedbed_play::{Challenge, Play};
 use seedbed_session::{Keep, Session};
 use seedbed_sim::Seed;
 
@@ -100,6 +101,38 @@ fn a_lost_write_stays_lost_and_a_wiped_replica_starts_empty() {
         play.enter("save lost.rs").unwrap().1[0].name,
         "lost.rs.toml"
     );
+}
+
+#[test]
+fn a_quorums_read_is_marked_where_its_value_is_and_an_active_fault_has_no_end() {
+    let mut play = blank("leaderless", SEED);
+    let lines = "crash b; crash c; put x 1 at a; restart b; get x at b; why";
+    let transcript = enter(&mut play, lines);
+    assert!(transcript.contains("1 through b"), "{transcript}");
+    assert!(
+        transcript.contains("c was down from 500 ms to now"),
+        "{transcript}"
+    );
+    let view = play.view();
+    let Picture::Cluster(picture) = view.picture(usize::MAX) else {
+        panic!("it is a cluster");
+    };
+    let last = picture.pasts[0]
+        .moments
+        .iter()
+        .rfind(|it| it.read.is_some())
+        .unwrap();
+    let (node, _) = last.read.as_ref().unwrap();
+    assert_eq!(last.values[node.index()].as_ref().unwrap().text, "1");
+}
+
+#[test]
+fn an_offer_to_set_something_waits_for_its_value() {
+    let challenge = Challenge::find("own-write").unwrap();
+    let mut play = Play::challenge(challenge, Seed(1), Nodes::ALL).unwrap();
+    enter(&mut play, "put x 1; get x");
+    let offer = play.view().vocabulary.suggest("").offers.remove(0);
+    assert_eq!((&*offer.line, offer.is_complete), ("set routing=", false));
 }
 
 #[test]

@@ -74,7 +74,7 @@ impl Playground {
     }
 
     /// Runs the steps from this index on. Only the last is drawn, because drawing reads every key.
-    /// If they are a typed line of many writes, the sentence is about them all.
+    /// If they are a typed line of ten or more, the sentence is about them all.
     fn run_from(&mut self, first: usize, is_typed: bool) {
         self.drawings.clear();
         for store in &mut self.stores {
@@ -89,7 +89,7 @@ impl Playground {
                 store.finish(step);
             }
             let mut drawing = change::run(store, last);
-            if is_typed && others.len() >= 4 && matches!(last.command, Command::Put { .. }) {
+            if is_typed && others.len() >= 9 && matches!(last.command, Command::Put { .. }) {
                 drawing.sentence = change::summary(store, start, others.len() + 1);
             }
             self.drawings.push(drawing);

@@ -129,7 +129,7 @@ pub(super) fn assign(
         .ok_or("Expected `set SETTING=VALUE`, without spaces around `=`.")?;
     let settings = applicable(kinds, options);
     let names = || settings.iter().map(|(setting, _)| setting.name);
-    let Some((setting, _)) = settings.iter().find(|(setting, _)| setting.name == name) else {
+    let Some((setting, current)) = settings.iter().find(|(setting, _)| setting.name == name) else {
         let advice = match nearest(name, names()) {
             Some(meant) => format!("Did you mean `{meant}`?"),
             None => format!("Expected {}.", alternatives(names())),
@@ -139,6 +139,10 @@ pub(super) fn assign(
             quoted(name)
         ));
     };
+    // Choosing a word resets the settings that belong to it.
+    if value == current {
+        return Ok(());
+    }
     let done = match setting.plain_form() {
         Form::Number { min, max, set, .. } => {
             let number = value

@@ -10,7 +10,7 @@ use crate::update::Input;
 #[ignore = "takes seconds; .ci/slow runs it"]
 fn the_whole_story_works_without_a_key() {
     let mut driven = TestDriver::catalog(SMALL);
-    let over_list = driven.find("Start here");
+    let over_list = driven.find("Chapter 1");
     let is_in_sight = (0..100).any(|_| {
         driven.send(Input::Wheel(over_list, 1));
         driven.screen().contains("ddia/5-3")

@@ -53,7 +53,7 @@ fn rows_of(drawing: &KeysView) -> BTreeMap<String, String> {
 
 /// Returns the cells of the form `key=value` in a picture.
 fn cells(picture: &str) -> BTreeSet<&str> {
-    let words = picture.split(|letter: char| letter.is_whitespace() || letter == '▏');
+    let words = picture.split(|letter: char| letter.is_whitespace() || "▏═━┅".contains(letter));
     words.filter(|word| word.contains('=')).collect()
 }
 
