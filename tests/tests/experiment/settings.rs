@@ -13,6 +13,7 @@ fn probed() -> Branch {
 
 /// Returns the latency, in whole milliseconds, of a write that starts at 600 ms.
 fn write_millis(branch: Branch) -> u64 {
+    let branch = branch.at(600);
     let probe =
         ["step+={ at = '600ms', client = 'probe', do = 'put', key = 'probe', value = 'x' }"];
     let end = branch

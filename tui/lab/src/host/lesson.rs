@@ -96,7 +96,10 @@ impl Findings {
         let mut values = (walks_values || about.has_values)
             .then(|| finished.values(&about.keys, &harms))
             .flatten();
-        let rule = about.lesson.as_ref().and_then(|lesson| lesson.rule.as_ref());
+        let rule = about
+            .lesson
+            .as_ref()
+            .and_then(|lesson| lesson.rule.as_ref());
         if let Some((values, rule)) = values.as_mut().zip(rule) {
             values.title.clone_from(rule);
         }
