@@ -33,6 +33,7 @@ mv output my.toml
 expect 0 run my.toml --history history.jsonl
 expect 1 check history.jsonl
 expect 0 explore my.toml --plain
+expect 0 play --challenge 1
 expect 0 lesson my.toml
 expect 0 sweep my.toml --seeds 1..5 --out sweep.jsonl
 expect 0 merge sweep.jsonl
