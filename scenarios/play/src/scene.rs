@@ -15,7 +15,7 @@ use crate::view::{Link, Message, Past, PastMoment, Request, Scene, Server};
 /// The number of keys, and of clients, that a scene shows.
 const KEYS_MAX: usize = 3;
 const CLIENTS_MAX: usize = 3;
-/// The number of latest requests among which those clients are looked for.
+/// The number of recent requests in which to look for those clients.
 const REQUESTS_MAX: usize = 4;
 /// The smallest error of a clock that is shown.
 const CLOCK_ERROR_MIN: Span = Span::from_millis(5);

@@ -64,7 +64,7 @@ pub struct Turn {
     pub picture: Picture,
 }
 
-/// The answer to a command that is not a move, or the end of a challenge's half.
+/// The output of a command that is not a move, or a challenge's verdict.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Note {
     pub lines: Vec<Mark>,

@@ -67,7 +67,7 @@ impl Plan {
         )
     }
 
-    /// Returns the plan of the same run under a scenario with another future.
+    /// Returns the plan of the same run, for a scenario that differs only in later events.
     pub(super) fn amended(&self, scenario: Scenario) -> Self {
         let name = self.name.clone();
         Self {

@@ -74,7 +74,7 @@ impl Playground {
     }
 
     /// Runs the steps from this index on. Only the last is drawn, because drawing reads every key.
-    /// If they are a typed line of ten or more, the sentence is about them all.
+    /// If a typed line has at least ten steps and ends with a put, the sentence summarises them.
     fn run_from(&mut self, first: usize, is_typed: bool) {
         self.drawings.clear();
         for store in &mut self.stores {
