@@ -169,6 +169,12 @@ pub trait Cluster: Send + Sync {
     fn recorded_sections(&self, run: RunContext<'_>, key: &str) -> Vec<ProtocolSection>;
     /// See [`Recorder::values`].
     fn recorded_values(&self, run: RunContext<'_>, story: &StoryScope<'_>) -> Option<ValuesView>;
+    /// See [`Recorder::readings`].
+    fn readings(
+        &self,
+        run: RunContext<'_>,
+        scope: &recorder::ReadingScope<'_>,
+    ) -> Vec<recorder::Reading>;
     /// Returns the recorder's warnings.
     fn recorded_warnings(&self, run: RunContext<'_>) -> Vec<String>;
     /// Returns the recorder's labels for pictures.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use seedbed_checkers::checkers::Verdict;
 use seedbed_checkers::checkers::isolation::IsolationAnomaly;
-use seedbed_checkers::history::History;
+use seedbed_checkers::history::{History, Value};
 use seedbed_file::family::Component;
 use seedbed_file::model::Scenario;
 use seedbed_sim::{DropReason, EventId, Instant, NodeId, NodeState, Process, World};
@@ -36,6 +36,12 @@ pub trait Recorder<P: Process>: Send + Sync {
     /// reads and writes of replicas. By default, the session replays the run and reads the replicas.
     fn values(&self, _: &RunState<'_, P>, _: &StoryScope<'_>) -> Option<ValuesView> {
         None
+    }
+
+    /// Reads the real servers of a finished run, for the picture that the session builds. Returns
+    /// each replica's first state and its changes, in order.
+    fn readings(&self, _: &RunState<'_, P>, _: &ReadingScope<'_>) -> Vec<Reading> {
+        Vec::new()
     }
 
     /// Returns warnings about the parts of the scenario that a finished run has not used.
@@ -69,6 +75,27 @@ pub struct StoryScope<'a> {
     pub keys: &'a [String],
     /// What went wrong, in order.
     pub incidents: &'a [Arc<IncidentView>],
+}
+
+/// The part of a run in which real servers are read.
+pub struct ReadingScope<'a> {
+    pub keys: &'a [String],
+    /// The elements that matter, if a key holds a set. The others are left out.
+    pub elements: &'a [Value],
+    /// The events after which each server is read, in order. Changes are searched for between them.
+    pub moments: &'a [EventId],
+}
+
+/// The state of a real server from an event on.
+pub struct Reading {
+    pub node: NodeId,
+    pub event: EventId,
+    /// Whether the state began with that event. Otherwise it began at an unknown earlier one.
+    pub is_start: bool,
+    /// The server's word for its role, and whether it takes writes.
+    pub role: Option<(String, bool)>,
+    /// The value of each key, unless the server gave no answer.
+    pub values: Option<Vec<Option<Value>>>,
 }
 
 /// The contents of a message. All text is safe to print. This is not a stable interface.

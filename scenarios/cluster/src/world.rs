@@ -24,7 +24,9 @@ use seedbed_view::view::values::ValuesView;
 
 use super::hosted::{Hosted, disk_times, node_specs};
 use super::monitors::Monitors;
-use super::recorder::{Contents, Observed, Recorder, RunContext, RunState, Step, StoryScope};
+use super::recorder::{
+    Contents, Observed, Reading, ReadingScope, Recorder, RunContext, RunState, Step, StoryScope,
+};
 use super::requests::Requests;
 use super::step_log::{NoteText, StepLog};
 use crate::{
@@ -424,6 +426,14 @@ impl<P: Hosted<F>, F: 'static> Cluster for WorldCluster<P, F> {
             first = first.take().or_else(|| recorder.values(state, story));
         });
         first
+    }
+
+    fn readings(&self, run: RunContext<'_>, scope: &ReadingScope<'_>) -> Vec<Reading> {
+        let mut all = Vec::new();
+        self.each_recorder(run, &mut |recorder, state| {
+            all.extend(recorder.readings(state, scope))
+        });
+        all
     }
 
     fn annotations(&self, run: RunContext<'_>) -> Option<Annotations> {

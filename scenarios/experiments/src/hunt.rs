@@ -36,9 +36,14 @@ impl Hunt {
         if scenario.cluster.protocol.needs_program() {
             claims.scenario.nemeses.clear();
         }
+        let has_servers = (scenario.family().harness()).is_some_and(Harness::has_servers);
         Self {
             target: hunting::target(scenario),
-            version: Version::CURRENT,
+            version: if has_servers {
+                Version::PACED
+            } else {
+                Version::CURRENT
+            },
             variants: tuning::of(&claims.scenario),
             claims,
         }
@@ -180,7 +185,7 @@ impl Hunt {
         let mut target = self.target.clone();
         // Values that replicas have merged match no write, so any fault of a disk would leave
         // durability undecided.
-        if self.version == Version::CURRENT
+        if self.version.is_current()
             && self.claims.includes(CheckId::plain("durability"))
             && self.claims.scenario.descriptor().makes_values.is_some()
         {

@@ -13,6 +13,7 @@ use seedbed_file::write;
 use seedbed_file::write::text;
 use seedbed_file::{Protocols, parse_among};
 use seedbed_sim::{NetworkSpec, Span};
+use seedbed_text::visible;
 use toml_edit::{DocumentMut, InlineTable, Value};
 
 /// A single timed setting, which is displayed as it appears in a scenario file.
@@ -74,6 +75,10 @@ impl TimedSetting {
 impl fmt::Display for TimedSetting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (list, at) = (&self.list, self.at());
+        let text = |name| self.entry.get(name).and_then(Value::as_str);
+        if let Some((command, node)) = text("command").zip(text("on")) {
+            return write!(f, "`{}` on {node} at {at}", visible::line(command));
+        }
         match self.action().as_str() {
             "" => write!(f, "the `{list}` entry at {at}"),
             action => write!(f, "the `{list}` entry at {at} ({action})"),

@@ -53,6 +53,7 @@ mod limits;
 mod milestones;
 mod narration;
 mod operations;
+mod pacing;
 mod plan;
 mod probe;
 mod promised;

@@ -6,6 +6,7 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use seedbed_cluster::StepLog;
+use seedbed_file::family::Harness;
 use seedbed_file::model::{Scenario, Step};
 use seedbed_search::panics;
 use seedbed_sim::lockstep::Heard;
@@ -58,6 +59,11 @@ impl Session {
     /// Returns the number of steps taken so far.
     pub fn position(&self) -> u64 {
         self.core.step
+    }
+
+    /// Returns the [work](Harness::work) of the run's outside program so far, if it has one.
+    pub fn program_work(&self) -> u64 {
+        (self.plan.scenario.family().harness()).map_or(0, Harness::work)
     }
 
     /// Returns the current virtual time.

@@ -12,6 +12,7 @@ use seedbed_sim::{Disk, FaultId, Instant, NodeId, RecordKind, Seed, Span, TraceL
 use super::Session;
 use super::driver::Planned;
 use super::faults::FaultEntry;
+use super::pacing::Pacer;
 use super::plan::Plan;
 
 pub use super::driver::Bursts;
@@ -53,16 +54,14 @@ pub fn hunt(
         .is_some_and(Harness::has_servers);
     let mut startup = has_servers.then(|| open(scenario.clone(), seed, planted));
     let begin = startup.as_mut().map_or(Instant::ZERO, first_request);
-    let planned = adversary
-        .planned_faults()
-        .into_iter()
-        .filter(|it| it.until > begin);
-    scenario.faults.extend(planned.map(|it| {
-        timed(Strike {
-            at: it.at.max(begin),
-            ..it
-        })
-    }));
+    let mut planned = adversary.planned_faults();
+    planned.retain(|strike| strike.until > begin);
+    planned
+        .iter_mut()
+        .for_each(|strike| strike.at = strike.at.max(begin));
+    let mut pacer =
+        (adversary.is_paced()).then(|| Pacer::new(&mut planned, begin, scenario.duration));
+    scenario.faults.extend(planned.into_iter().map(timed));
     let mut run = open(scenario.clone(), seed, planted);
     if let Some(rules) = adversary.message_rules() {
         run.core_mut()
@@ -83,6 +82,9 @@ pub fn hunt(
             moves.extend(adversary.react(&record, kind).map(Move::Strike));
             let busy_until = run.core_mut().1.cluster.busy_until(record.node);
             adversary.cue(&record, kind, busy_until, &mut moves);
+        }
+        if let Some(pacer) = &mut pacer {
+            pace(pacer, &mut run, &adversary, &mut moves);
         }
         for reaction in moves.drain(..) {
             match reaction {
@@ -129,6 +131,24 @@ pub fn hunt(
     }
 }
 
+/// Adds the planned faults that are due to the `moves`, and removes those that the pacer holds back.
+fn pace(pacer: &mut Pacer, run: &mut Session, adversary: &Adversary, moves: &mut Vec<Move>) {
+    let (now, core) = (run.now(), run.core_mut().1);
+    let history = &core.lifecycle.history;
+    moves.extend(std::iter::from_fn(|| pacer.take_due(now)).map(Move::Strike));
+    moves.retain(
+        |step| !matches!(step, Move::Strike(strike) if !pacer.admits(strike, history, now)),
+    );
+    if let Some(lasting) = pacer.review(history, now) {
+        let at = now + Span::from_millis(1);
+        let begun = lasting.into_iter().filter(|strike| strike.at < at);
+        moves.extend(begun.map(|strike| Move::End { at, strike }));
+        if let Some(rules) = adversary.message_rules() {
+            core.cluster.choose_fates(rules.starting_at(Instant::NEVER));
+        }
+    }
+}
+
 /// Runs until the first request, and returns the next millisecond. Real servers take seconds to form
 /// a cluster, and faults in that time would only keep them from being tested.
 fn first_request(run: &mut Session) -> Instant {
@@ -165,9 +185,10 @@ impl Triggered {
     }
 
     fn shorten(&mut self, run: &mut Session, strike: &Strike, until: Instant) {
-        let number = self.strikes.iter().rposition(|it| it == strike);
-        let number = number.expect("the strike was made");
-        if until < strike.until {
+        // A pacer may have held the strike back, or ended it.
+        if let Some(number) = self.strikes.iter().rposition(|it| it == strike)
+            && until < strike.until
+        {
             self.strikes[number].until = until;
             self.plan_end(run, number, until);
         }

@@ -1,40 +1,19 @@
 #!/usr/bin/env python3
-"""Small socket programs. It writes their results to the file that its first argument names.
+"""Small socket programs, for `table.py`."""
 
-The results must be the same on a real loopback interface and under Seedbed. With a second
-argument, it runs only the program of that name, which may use something that is not simulated.
-"""
-
-import errno
 import os
 import select
 import socket
 import struct
-import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable
 from pathlib import Path
 
-Program = Callable[[], object]
-TABLE: list[Program] = []
+from table import attempt, compared, main
+
 HERE = ("127.0.0.1", 0)
 TCP = socket.IPPROTO_TCP
-
-
-def compared(program: Program) -> Program:
-    """Adds a program to the table."""
-    TABLE.append(program)
-    return program
-
-
-def attempt(call: Callable[..., object], *arguments: object) -> object:
-    """Returns the result of a call, or the name of its error."""
-    try:
-        return call(*arguments)
-    except OSError as error:
-        return errno.errorcode[error.errno or 0]
 
 
 def settle() -> None:
@@ -240,8 +219,17 @@ def low_water_mark() -> None:
 
 
 def unknown_option() -> None:
-    """Limits the attempts to connect."""
-    socket.socket().setsockopt(TCP, socket.TCP_SYNCNT, 1)
+    """Asks for a connection's buffers to be frozen."""
+    socket.socket().setsockopt(TCP, 19, 1)
+
+
+def read_after_closing_for_reading() -> object:
+    """Linux still delivers such bytes."""
+    client, server = pair()
+    client.shutdown(socket.SHUT_RD)
+    server.send(b"x")
+    settle()
+    return client.recv(1)
 
 
 def nonblocking_connect_after_a_refusal() -> object:
@@ -253,6 +241,4 @@ def nonblocking_connect_after_a_refusal() -> object:
 
 
 if __name__ == "__main__":
-    programs = [globals()[name] for name in sys.argv[2:]] or TABLE
-    lines = [f"{program.__name__}: {attempt(program)}\n" for program in programs]
-    Path(sys.argv[1]).write_text("".join(lines), encoding="utf-8")
+    main(globals())

@@ -13,12 +13,14 @@ const TEST_HARNESS: &str = "sim/search/src/hunt/harness.rs";
 const REAL_TIME: &str = "sim/search/src/hunt/real_time.rs";
 
 /// The files that may use atomic values.
-const ATOMIC: [&str; 3] = [
+const ATOMIC: [&str; 4] = [
     // A handler's context notes that its clock was read, and must remain `Sync`.
     "sim/src/context.rs",
     // The workers of a shrink count their finished runs, and their work.
     "scenarios/experiments/src/shrink/lab.rs",
     "scenarios/experiments/src/shrink/trial.rs",
+    // The forks of a run count their program's work together, and only budgets read it.
+    "scenarios/families/src/program/meter.rs",
 ];
 /// The files that may contain some of the forbidden words.
 const EXCEPTIONS: [(&str, &str); 13] = [

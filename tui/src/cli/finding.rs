@@ -2,13 +2,16 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use seedbed_experiments::Finding;
 use seedbed_experiments::shrink::{About, Shrunk};
 use seedbed_experiments::sweep::hint_row;
-use seedbed_explain::why;
+use seedbed_explain::why::{self, Audience};
 use seedbed_file::Scenario;
-use seedbed_report::run_command;
+use seedbed_report::{Report, run_command};
 use seedbed_session::{self as session, Keep, determinism};
 use seedbed_sim::Seed;
 use seedbed_text::Text;
@@ -17,10 +20,13 @@ use serde_json::{Value, json};
 use super::arguments::JobsArgs;
 use super::environment::Environment;
 use super::output::{self, OutputFile, tell};
-use super::shrink;
+use super::{shrink, signals};
 
 /// The default of `--shrink-seconds`.
 pub(super) const SHRINK_SECONDS: u64 = 60;
+
+/// The time for the reruns that confirm the cause of an outside program's violation.
+const EXPLANATION_TIME: Duration = Duration::from_secs(30);
 
 /// A finding as a file that fails until the bug is fixed.
 pub(super) struct Saved {
@@ -28,6 +34,32 @@ pub(super) struct Saved {
     finding: Finding,
     shrunk: Option<Shrunk>,
     is_repeatable: bool,
+    patience: Patience,
+}
+
+/// The reader of an explanation, who may interrupt its reruns.
+struct Patience {
+    is_interrupted: Arc<AtomicBool>,
+    /// The end of the time for the reruns of an outside program.
+    until: Option<Instant>,
+}
+
+impl Audience for Patience {
+    fn waits(&self, runs: u64) -> bool {
+        // The first rerun only repeats the run, and the trace gives a cause without any other.
+        runs == 0
+            || !self.is_interrupted.load(Ordering::Relaxed)
+                && self.until.is_none_or(|until| Instant::now() < until)
+    }
+}
+
+/// Describes the violation of an outside program as it was found, because shrinking it takes a while.
+pub(super) fn first_look(Finding { scenario, seed, .. }: &Finding) -> String {
+    if !scenario.cluster.protocol.needs_program() {
+        return String::new();
+    }
+    let report = session::open("", scenario.clone(), *seed, Keep::Digest).report();
+    report.answer_text(&format!("Seed {}", seed.0), output::width())
 }
 
 /// Warns if a protocol's runs do not repeat, and returns whether that is so.
@@ -57,7 +89,14 @@ impl Saved {
         };
         let mut shrunk = None;
         let is_repeatable = !is_irregular(&finding.scenario, finding.seed.0);
+        let is_program = finding.scenario.cluster.protocol.needs_program();
+        let is_interrupted = signals::listen();
         if is_repeatable && seconds > 0 {
+            if is_program {
+                tell(&format!(
+                    "note: shrinking for up to {seconds} s; Ctrl-C saves the smallest run so far"
+                ));
+            }
             shrunk = shrink::search(
                 env,
                 name,
@@ -84,6 +123,10 @@ impl Saved {
             finding,
             shrunk,
             is_repeatable,
+            patience: Patience {
+                is_interrupted,
+                until: is_program.then(|| Instant::now() + EXPLANATION_TIME),
+            },
         })
     }
 
@@ -96,7 +139,6 @@ impl Saved {
         if wants_details {
             return format!("{summary}{}\n{end}", self.details(env));
         }
-        let Finding { scenario, seed, .. } = &self.finding;
         // The hint about options stays last.
         let hint = hint_row();
         let (summary, more) =
@@ -108,7 +150,7 @@ impl Saved {
         };
         format!(
             "{}\n{summary}{end}{more}",
-            example(label, scenario, None, seed.0, self.is_repeatable, &command)
+            self.report(&command).answer_text(label, output::width())
         )
     }
 
@@ -156,19 +198,13 @@ impl Saved {
     }
 
     fn causes(&self, env: &Environment) -> Vec<Text> {
+        self.report(&self.lab_command(env)).cause
+    }
+
+    fn report(&self, lab: &str) -> Report {
         let Finding { scenario, seed, .. } = &self.finding;
-        if !self.is_repeatable {
-            return vec![UNEXPLAINED.into()];
-        }
-        let open = |keep| session::open("", scenario.clone(), *seed, keep);
-        let mut run = open(Keep::Digest);
-        run.run_to_end();
-        why::causes(
-            &run.report(),
-            scenario,
-            &|| open(Keep::Everything),
-            &self.lab_command(env),
-        )
+        let audience = self.is_repeatable.then_some(&self.patience as _);
+        explained(scenario, None, *seed, audience, lab)
     }
 }
 
@@ -182,17 +218,30 @@ pub(super) fn example(
     is_repeatable: bool,
     lab: &str,
 ) -> String {
-    let open = |keep| session::open("", scenario.clone(), Seed(seed), keep);
+    let audience = is_repeatable.then_some(&() as _);
+    explained(scenario, text, Seed(seed), audience, lab).answer_text(label, output::width())
+}
+
+/// Returns the report of a run. Only a run that repeats has an `audience` for its explanation.
+fn explained(
+    scenario: &Scenario,
+    text: Option<&str>,
+    seed: Seed,
+    audience: Option<&dyn Audience>,
+    lab: &str,
+) -> Report {
+    let open = |keep| session::open("", scenario.clone(), seed, keep);
     let mut run = open(Keep::Digest);
     run.record_sections();
     let mut report = run.report();
-    if is_repeatable {
-        let open = || open(Keep::Everything);
-        why::explain(&mut report, scenario, text, &open, lab);
-    } else {
-        report.cause = vec![UNEXPLAINED.into()];
+    match audience {
+        Some(audience) => {
+            let open = || open(Keep::Everything);
+            why::explain_to(audience, None, &mut report, (scenario, text), &open, lab);
+        }
+        None => report.cause = vec![UNEXPLAINED.into()],
     }
-    report.answer_text(label, output::width())
+    report
 }
 
 /// Splits the text of a search into its outcome, with a line end, and the rest.

@@ -13,11 +13,15 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 static LISTENER: Mutex<Weak<AtomicBool>> = Mutex::new(Weak::new());
 
 /// Returns a flag that the first interrupt sets instead of ending the program, as long as the flag
-/// exists.
+/// exists. Until then, all callers share it.
 pub(super) fn listen() -> Arc<AtomicBool> {
     watch();
+    let mut listener = LISTENER.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(flag) = listener.upgrade() {
+        return flag;
+    }
     let flag = Arc::default();
-    *LISTENER.lock().unwrap_or_else(PoisonError::into_inner) = Arc::downgrade(&flag);
+    *listener = Arc::downgrade(&flag);
     #[cfg(not(unix))]
     for signal in [SIGINT, SIGTERM] {
         use signal_hook::flag::{register, register_conditional_default};

@@ -8,13 +8,19 @@ use std::process::Command;
 use crate::bench::{Bench, text};
 use crate::server_programs::{HTTP, bench, is_installed, report, starter};
 
-const PROGRAMS: &str = "--server socket_table.py --server machine.py --server sh";
+const PROGRAMS: &str =
+    "--server socket_table.py --server system_table.py --server machine.py --server sh";
 
 /// Returns a folder in which `it.toml` has one node, with these lines in its `[cluster]`.
 fn one_node(rest: &str) -> Bench {
     let bench = bench("linearizable", "");
     let servers = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/nodes/servers");
-    for name in ["socket_table.py", "machine.py"] {
+    for name in [
+        "table.py",
+        "socket_table.py",
+        "system_table.py",
+        "machine.py",
+    ] {
         std::fs::copy(servers.join(name), bench.path(name)).unwrap();
     }
     let head = "schema = 1\ntitle = 't'\nduration = '5s'\n[cluster]\nprotocol = 'program'";
@@ -35,17 +41,31 @@ fn report_of(command: &str, status: i32) -> String {
 
 #[test]
 #[ignore = "needs Python"]
-fn small_socket_programs_have_the_same_results_as_on_a_real_loopback_interface() {
-    let results = Bench::new();
-    let table =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/nodes/servers/socket_table.py");
-    let real = Command::new(table).arg(results.path("real")).status();
-    assert!(real.unwrap().success());
-    report_of(
-        &format!("socket_table.py {}", results.path("simulated").display()),
-        0,
-    );
-    assert_eq!(results.get("simulated"), results.get("real"));
+fn small_programs_have_the_same_results_as_on_the_real_kernel() {
+    for table in ["socket_table.py", "system_table.py"] {
+        let results = one_node("");
+        let real = Command::new(results.path(table))
+            .arg(results.path("real"))
+            .status();
+        assert!(real.unwrap().success());
+        report_of(
+            &format!("{table} {}", results.path("simulated").display()),
+            0,
+        );
+        assert_eq!(results.get("simulated"), results.get("real"));
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_deadline_on_the_calendar_follows_a_jump_of_the_clock() {
+    for jump in ["-1500ms", "1s"] {
+        let bench = one_node(&format!(
+            "process = [{{ command = 'system_table.py out wait_for_the_calendar', once = true }}]\n\
+             [[fault]]\nkind = 'clock-jump'\nnode = 'n0'\nat = '500ms'\nby = '{jump}'"
+        ));
+        bench.ends(&*format!("run it.toml {PROGRAMS}"), 0);
+    }
 }
 
 #[test]
@@ -71,7 +91,13 @@ fn what_is_not_simulated_is_undecided_by_name() {
         ("socket_table.py out urgent_data", "MSG_OOB"),
         ("socket_table.py out discarding_read", "MSG_TRUNC"),
         ("socket_table.py out low_water_mark", "SO_RCVLOWAT"),
-        ("socket_table.py out unknown_option", "option 7 of level 6"),
+        ("socket_table.py out unknown_option", "option 19 of level 6"),
+        (
+            "socket_table.py out read_after_closing_for_reading",
+            "SHUT_RD",
+        ),
+        ("system_table.py out stop", "SIGSTOP"),
+        ("system_table.py out new_namespace", "`clone`"),
         (
             "socket_table.py out nonblocking_connect_after_a_refusal",
             "`connect` on a non-blocking",
@@ -154,6 +180,7 @@ fn a_step_runs_at_its_time_and_a_failed_one_is_reported() {
         "{report}"
     );
     assert_eq!(report.matches("which failed").count(), 1, "{report}");
+    assert!(!report.contains("normal operation"), "{report}");
 
     bench.seedbed(&*format!("shrink it.toml --out small.toml {SHELL}"));
     let small = bench.get("small.toml");
@@ -178,4 +205,37 @@ fn the_starter_for_an_adapter_serves_redis() {
             "sweep it.toml --seeds 1..2 --server redis-server --bin python3 --bin-arg adapter.py";
         assert!(report(&bench, run, 0).contains("Held no-program-error, no-lost-element"));
     }
+}
+
+#[test]
+fn a_server_starts_again_only_after_a_listed_status() {
+    let script = "test -e ran && exec sleep 999; touch ran; sleep 1; exit 7";
+    for (listed, status) in [(7, 0), (8, 1)] {
+        let bench = one_node(&format!(
+            "process = [{{ command = 'sh -c \"{script}\"', restart = [{listed}] }}]"
+        ));
+        bench.ends(&*format!("run it.toml {SHELL}"), status);
+    }
+}
+
+#[test]
+fn nodes_start_in_their_order_with_their_numbers_and_variables() {
+    let outside = Bench::new();
+    let script = format!(
+        "sleep $((1 - {{index}})); echo {{index}} {{number}} $WHO >> {}",
+        outside.path("order").display()
+    );
+    let bench = one_node(&format!(
+        "process = [{{ command = \"WHO={{name}} sh -c '{script}'\", once = true, after = ['n0', 'n1'] }}]"
+    ));
+    bench.ends(
+        &*format!("sweep it.toml --set replicas=2 --seeds 1..2 {SHELL}"),
+        0,
+    );
+    assert_eq!(outside.get("order"), "0 1 n0\n1 2 n1\n");
+}
+
+#[test]
+fn a_command_that_runs_once_may_leave_a_helper() {
+    assert!(report_of("sh -c \"sleep 999 &\"", 0).contains("no-program-error"));
 }

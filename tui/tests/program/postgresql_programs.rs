@@ -5,7 +5,7 @@
 use std::path::Path;
 
 use crate::bench::Bench;
-use crate::server_programs::{is_installed, json, report, starter};
+use crate::server_programs::{is_installed, json, report, starter, svg_words};
 
 pub(crate) const SERVERS: &str = "--server initdb --server postgres --server pg_ctl";
 
@@ -46,6 +46,33 @@ fn the_failover_loses_its_write_only_through_the_promotion_of_an_asynchronous_st
         if let Some(bench) = cluster("failover", changes, "") {
             let report = report(&bench, &sweep, 0);
             assert!(report.starts_with(outcome), "{report}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn a_write_fails_for_certain_only_where_it_does_for_an_ordinary_client() {
+    let read_only = (
+        "synchronous_commit = on",
+        "default_transaction_read_only = on",
+    );
+    // The code means that the outcome of the transaction is unknown.
+    let unresolved = (
+        "CREATE TABLE elements",
+        "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE SQLSTATE '08007'; END$$\n\
+         CREATE TRIGGER t BEFORE INSERT ON registers FOR EACH ROW EXECUTE FUNCTION f()\n\
+         CREATE TABLE elements",
+    );
+    for (change, outcome) in [(read_only, "fail"), (unresolved, "info")] {
+        if let Some(bench) = cluster("stale-read", &[change], "") {
+            bench.seedbed(&*format!("run it.toml --history history.jsonl {SERVERS}"));
+            let history = bench.get("history.jsonl");
+            let events = history
+                .lines()
+                .flat_map(serde_json::from_str::<serde_json::Value>);
+            let mut writes = events.filter(|event| event["f"] == "write");
+            assert_eq!(writes.nth(1).expect("a reply")["type"], outcome);
         }
     }
 }
@@ -103,6 +130,42 @@ mod long {
                         "{text}: {report}"
                     );
                 }
+            }
+        }
+    }
+
+    /// `UPDATE_GOLDEN=1` rewrites the book's pictures. Their times depend on PostgreSQL's version.
+    #[test]
+    #[ignore = "a long run"]
+    fn the_pictures_of_the_course_show_the_roles_and_values_of_the_servers() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../book/src/images/postgresql");
+        for (kind, labels) in [
+            ("stale-read", ["n2 standby", "on its way for 100 ms"]),
+            ("backwards-read", ["n1 standby", "older than before"]),
+            ("failover", ["runs pg_ctl promote", "becomes primary"]),
+            ("write-skew", ["n0 primary", "finds k1 empty"]),
+            ("failover-model", ["takes over", "saved, then lost"]),
+        ] {
+            let drawn = if kind == "failover-model" {
+                // The lesson of the catalog shows logs.
+                let bench = Bench::new();
+                let model = bench.prints("show failover/lost-writes");
+                bench.put("it.toml", &format!("shows = 'values'\n{model}"));
+                bench.prints("draw it.toml --lesson")
+            } else if let Some(bench) = cluster(kind, &[], "") {
+                bench.prints(&*format!("draw it.toml --lesson {SERVERS}"))
+            } else {
+                continue;
+            };
+            let path = folder.join(format!("{kind}.svg"));
+            if std::env::var_os("UPDATE_GOLDEN").is_some() {
+                std::fs::write(&path, &drawn).unwrap();
+            }
+            for picture in
+                [drawn, std::fs::read_to_string(path).unwrap()].map(|svg| svg_words(&svg))
+            {
+                assert!(labels.iter().all(|it| picture.contains(it)), "{picture}");
+                assert!(!picture.contains("inferred"), "{picture}");
             }
         }
     }

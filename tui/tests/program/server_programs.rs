@@ -48,6 +48,14 @@ pub(crate) fn report(bench: &Bench, command: &str, status: i32) -> String {
     Vec::from_iter(report.split_whitespace()).join(" ")
 }
 
+/// Returns the words of a picture on one line.
+pub(crate) fn svg_words(svg: &str) -> String {
+    let texts = svg
+        .lines()
+        .filter_map(|line| line.strip_suffix("</text>")?.split_once('>'));
+    Vec::from_iter(texts.map(|(_, word)| word)).join(" ")
+}
+
 /// Returns the report of a run that was aborted.
 pub(crate) fn undecided(bench: &Bench, command: &str) -> String {
     let report = report(bench, command, 3);
@@ -72,6 +80,11 @@ fn mistakes_in_commands_and_requests_have_their_place() {
             "12:11: error: `command` has the unknown placeholder `{n2}`",
         ),
         ("serve", "\"serve", "`command` is not a command"),
+        (
+            "serve",
+            "LD_PRELOAD=x serve",
+            "a variable of the dynamic linker",
+        ),
         (
             "ready = 8000",
             "file = '../x'",
@@ -122,6 +135,47 @@ fn the_http_adapter_tells_a_store_from_one_that_forgets() {
     let run = "run it.toml --server web_store.py";
     assert_eq!(json(&store("web_store.py"), run, 0)["repeatable"], true);
     assert!(report(&store("web_store.py forget"), run, 1).starts_with("VIOLATED"));
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_http_adapter_reaches_the_value_by_a_redirect_a_pointer_or_another_node() {
+    for changes in [
+        &[("GET /{key}", "GET /old/{key}")][..],
+        &[("\"GET /{key}\"", "'GET /all', value = '/{key}'")],
+        &[
+            ("'web_store.py", "'AT_FOLLOWER=421 web_store.py"),
+            ("404 }", "404, refused = 421 }"),
+            ("{value}\" }", "{value}\", refused = 421 }"),
+        ],
+    ] {
+        let bench = store("web_store.py");
+        let change = |file: String, (old, new): &(&str, &str)| file.replace(old, new);
+        bench.put(
+            "it.toml",
+            &changes.iter().fold(bench.get("it.toml"), change),
+        );
+        let report = report(&bench, "run it.toml --server web_store.py", 0);
+        assert!(
+            report.starts_with("OK") && !report.contains("failed"),
+            "{report}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn the_picture_has_the_roles_of_servers_and_marks_what_it_infers() {
+    let bench = store("web_store.py forget");
+    let leads = "port = 8000, leads = { request = 'GET /leads' },";
+    bench.put(
+        "it.toml",
+        &bench.get("it.toml").replace("port = 8000,", leads),
+    );
+    let picture = svg_words(&bench.prints("draw it.toml --lesson --server web_store.py"));
+    for words in ["n0 leader", "nothing", "inferred"] {
+        assert!(picture.contains(words), "{words}: {picture}");
+    }
 }
 
 #[test]

@@ -17,11 +17,8 @@
 //! events. A fault that affected a thousand operations over a minute may have the same effect on
 //! one operation in a few milliseconds.
 
-use std::cmp::Reverse;
-
-use seedbed_file::model::{Scenario, Step, TimedFault, When};
+use seedbed_file::model::{Scenario, Step, When};
 use seedbed_ordered::SortSlice;
-use seedbed_sim::fault::{Fault, InFlight};
 use seedbed_sim::{NodeId, Span};
 
 use super::explicit::{ExplicitRun, calmed};
@@ -31,9 +28,6 @@ use crate::timed::{self, TimedSetting};
 
 /// The maximum number of steps in a subset that is also tried with shorter gaps.
 const SMALL: usize = 200;
-
-/// The number of faults that can be removed one by one, even if runs are slow.
-const FEW_FAULTS: usize = 8;
 
 /// The limits to try for the gap between consecutive events.
 const GAPS_MS: [u64; 4] = [1_000, 100, 10, 1];
@@ -64,51 +58,6 @@ enum Variant {
     Drawn,
     /// Link delays are fixed, and consecutive events are at most this far apart.
     Closer(Span),
-}
-
-/// Replaces the many faults of an outside program's run with a single long one, if that violates
-/// the check too. Such runs are slow, and any removed fault changes the timing of all that follows,
-/// so removing faults one by one would take too long.
-pub(super) fn with_one_long_fault(scenario: &Scenario, goal: &Goal<'_>) -> Option<Scenario> {
-    if !scenario.cluster.protocol.needs_program() || scenario.faults.len() <= FEW_FAULTS {
-        return None;
-    }
-    // Each distinct fault, from its first start to its last end, with the number of its uses.
-    let mut merged: Vec<(TimedFault, usize)> = Vec::new();
-    for timed in &scenario.faults {
-        let timed = as_isolation(timed, scenario).unwrap_or_else(|| timed.clone());
-        match merged.iter_mut().find(|it| it.0.faults == timed.faults) {
-            Some((long, uses)) => {
-                long.at = long.at.min(timed.at);
-                long.until = long.until.zip(timed.until).map(|(a, b)| a.max(b));
-                *uses += 1;
-            }
-            None => merged.push((timed, 1)),
-        }
-    }
-    merged.retain(|it| it.1 > 1);
-    merged.order_by_key(|it| Reverse(it.1));
-    let with = |index: usize| Scenario {
-        faults: vec![merged[index].0.clone()],
-        ..calmed(scenario, 0.5)
-    };
-    let found = goal.first_of(merged.len().min(FEW_FAULTS), &with, false);
-    found.map(|(_, scenario)| scenario)
-}
-
-/// Replaces a fault on a replica's link with a partition that isolates the replica. Faults on
-/// several links often act together, and one partition can do the work of them all.
-fn as_isolation(timed: &TimedFault, scenario: &Scenario) -> Option<TimedFault> {
-    let source = timed.faults.first()?.link()?.from;
-    let replicas = (0..scenario.replicas.len() as u32).map(NodeId);
-    let (alone, others): (Vec<_>, Vec<_>) = replicas.partition(|it| *it == source);
-    (!alone.is_empty() && !others.is_empty()).then(|| TimedFault {
-        faults: vec![Fault::Partition {
-            sides: vec![alone, others],
-            in_flight: InFlight::Held,
-        }],
-        ..timed.clone()
-    })
 }
 
 /// Returns the first subset of the run that violates the check.
@@ -239,6 +188,11 @@ fn cut_after_the_last_step(scenario: &mut Scenario) {
         When::After { .. } => None,
     });
     let end = moments.max().unwrap_or_default() + Span::from_millis(1);
+    cut_at(scenario, end);
+}
+
+/// Ends the scenario at `end` if it is longer, and drops all later events.
+pub(super) fn cut_at(scenario: &mut Scenario, end: Span) {
     if end >= scenario.duration {
         return;
     }
@@ -250,6 +204,7 @@ fn cut_after_the_last_step(scenario: &mut Scenario) {
         }
     }
     scenario.duration = end;
+    (scenario.steps).retain(|step| !matches!(step.when, When::At(at) if at >= end));
     scenario.switchovers.retain(|it| it.at < end);
     scenario.changes.retain(|it| it.at < end);
     scenario.faults.retain(|timed| timed.at < end);

@@ -7,6 +7,7 @@
 //!
 //! ```text
 //!   a scenario and a seed
+//!        │  cut             for an outside program, first keep only the likeliest faults
 //!        │  write down      generated operations become steps at their invocation times, and each read names the replica
 //!        │                  that it used; faults are listed explicitly; random delays become their median or, if that
 //!        │                  is not enough, the fates of individual named messages
@@ -42,7 +43,7 @@
 //!    an undone delete or a duplicated addition, and one of these must not shrink to another.
 //!    [`Requirements`] describes the exceptions.
 //! 7. The search ends. Its budget counts the steps of the candidates that a single thread would run,
-//!    so it stops at the same result on every machine.
+//!    and the traced calls of an outside program, so it stops at the same result on every machine.
 //!
 //! The delta debugging algorithm is Zeller and Hildebrandt's *ddmin* (Simplifying and Isolating
 //! Failure-Inducing Input, IEEE TSE 28(2), 2002). Hypothesis and QuickCheck shrink the input of a
@@ -57,6 +58,7 @@
 //! removed. It preserves the violation of a check rather than a particular witness, so the original
 //! sequence of events may be replaced by a shorter one of the same kind.
 
+mod cuts;
 mod design;
 mod explain;
 mod explicit;
@@ -315,9 +317,14 @@ pub fn shrink(
             goal.share_of_seeds(&smallest),
         )
     };
+    let after = match &smallest.loads[..] {
+        _ if is_whole => before,
+        [] => size(&smallest),
+        _ => size_of_run(&smallest, &lab.report(&smallest, seed)),
+    };
     let runs = lab.runs_before_stop();
     Ok(Shrunk {
-        after: if is_whole { before } else { size(&smallest) },
+        after,
         program: Protocols::of(&smallest).program().to_owned(),
         scenario: match lab.cures {
             Some(_) => expecting_a_fix(smallest),
@@ -373,13 +380,9 @@ fn whole(scenario: &Scenario, report: &Report, test: &Test<'_>) -> Result<Found,
     } else if !test.works(scenario) {
         return Err(ShrinkError::NotWrittenDown(test.asked.into()));
     }
-    let counts = report.operations;
     Ok(Found {
         scenario: scenario.clone(),
-        before: Size {
-            operations: counts.ok + counts.fail + counts.info,
-            ..size(scenario)
-        },
+        before: size_of_run(scenario, report),
         is_least: false,
         is_whole: true,
     })
@@ -387,7 +390,7 @@ fn whole(scenario: &Scenario, report: &Report, test: &Test<'_>) -> Result<Found,
 
 /// Writes a run down and reduces it, relaxing the goal's requirements if necessary.
 fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError> {
-    let simpler = jumps::with_one_long_fault(scenario, goal);
+    let simpler = cuts::fewer_faults(scenario, goal);
     let (written, mut before) = loop {
         match (
             explicit::write_down(simpler.as_ref().unwrap_or(scenario), goal),
@@ -396,7 +399,16 @@ fn search(scenario: &Scenario, goal: &mut Goal<'_>) -> Result<Found, ShrinkError
             (Err(error), Some(relaxed)) if error != ShrinkError::Ended => {
                 goal.requirements = relaxed;
             }
-            (result, _) => break result?,
+            (Ok(written), _) => break written,
+            // Fewer faults are worth keeping, even with the loads.
+            (Err(error), _) => {
+                return Ok(Found {
+                    scenario: simpler.ok_or(error)?,
+                    before: size_of_run(scenario, &goal.lab.report(scenario, goal.seed)),
+                    is_least: false,
+                    is_whole: false,
+                });
+            }
         }
     };
     if simpler.is_some() {
@@ -458,6 +470,15 @@ fn size(scenario: &Scenario) -> Size {
         faults: scenario.faults.len() as u64,
         nodes: scenario.node_count() as u64,
         messages: scenario.messages.len() as u64,
+    }
+}
+
+/// Returns the size of a scenario whose loads make the operations of this `report`.
+fn size_of_run(scenario: &Scenario, report: &Report) -> Size {
+    let counts = report.operations;
+    Size {
+        operations: counts.ok + counts.fail + counts.info,
+        ..size(scenario)
     }
 }
 

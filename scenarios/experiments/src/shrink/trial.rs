@@ -15,8 +15,10 @@ use super::lab::{Open, Requirements, Watch, incident_kinds};
 use super::regression::Test;
 use super::{files, verdict_of};
 
-/// The number of steps between opportunities for the observer to stop a run.
+/// The number of steps between opportunities for the observer to stop a run, and the same for an
+/// outside program.
 const STEPS_AT_ONCE: u64 = 10_000;
+const PROGRAM_STEPS_AT_ONCE: u64 = 100;
 
 /// The steps that take about as long as starting and checking a run, and as handling each of its
 /// scripted operations.
@@ -139,12 +141,12 @@ impl Trial<'_> {
 
     fn advance(&self, run: &mut Session, is_done: &dyn Fn(&Session) -> bool) -> Option<()> {
         let is_too_long = |run: &Session| run.position() > self.steps_max;
-        let start = run.position();
+        let work = |run: &Session| run.position() + run.program_work();
+        let start = work(run);
         advance(run, self.watch, self.runs, &|run| {
             is_done(run) || is_too_long(run)
         })?;
-        self.work
-            .fetch_add(run.position() - start, Ordering::Relaxed);
+        self.work.fetch_add(work(run) - start, Ordering::Relaxed);
         (!is_too_long(run)).then_some(())
     }
 
@@ -165,7 +167,10 @@ pub(super) fn advance(
     is_done: &dyn Fn(&Session) -> bool,
 ) -> Option<()> {
     while run.step() && !is_done(run) {
-        if run.position().is_multiple_of(STEPS_AT_ONCE) && watch.is_enough_after(runs) {
+        let position = run.position();
+        let may_stop = position.is_multiple_of(PROGRAM_STEPS_AT_ONCE)
+            && (position.is_multiple_of(STEPS_AT_ONCE) || run.program_work() > 0);
+        if may_stop && watch.is_enough_after(runs) {
             return None;
         }
     }

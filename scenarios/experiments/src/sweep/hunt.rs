@@ -152,7 +152,9 @@ impl HuntTally {
     /// Returns the options, each after a space, with which a hunt repeats the seed that failed.
     /// There are none if an older version drew that seed's faults.
     pub(super) fn repeating_options(&self) -> Option<String> {
-        (self.failing_version == Some(Version::CURRENT)).then(|| with_options(&self.tried))
+        self.failing_version
+            .is_some_and(Version::is_current)
+            .then(|| with_options(&self.tried))
     }
 
     /// Returns the reason why a hunt without a failure is not a pass.

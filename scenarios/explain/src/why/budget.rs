@@ -27,6 +27,11 @@ impl Budget {
         }
     }
 
+    /// Makes room for reruns of an outside program, each of whose traced calls counts as a step.
+    pub(super) fn extend_for(&mut self, program_work: u64) {
+        self.steps_left = self.steps_left.max(LENGTHS * program_work);
+    }
+
     pub(super) fn steps_left(&self) -> u64 {
         self.steps_left
     }

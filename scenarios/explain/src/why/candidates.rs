@@ -294,7 +294,7 @@ fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
 
 /// Returns candidates that each remove one timed setting, such as a join. Settings after the
 /// incident are included, because they may determine which replicas hold a key at the end.
-fn without_timed_settings(narrative: &Narrative<'_>) -> Vec<Candidate> {
+pub(super) fn without_timed_settings(narrative: &Narrative<'_>) -> Vec<Candidate> {
     let original = narrative.run.scenario;
     let mut settings: Vec<_> = TimedSetting::all(original)
         .into_iter()

@@ -14,7 +14,7 @@ use seedbed_text::{Piece, Text, text};
 use seedbed_view::view::IncidentKind;
 
 use super::advice::Cures;
-use super::candidates::{self, FaultRemoval};
+use super::candidates::{self, Candidate, FaultRemoval};
 use super::effect::Effect;
 use super::logs;
 use super::narrative::{Narrative, time};
@@ -58,9 +58,13 @@ impl<'a> Confirmation<'a> {
         confirmation.quote_logs(reruns);
         confirmation.test_faults(reruns);
         if confirmation.is_confirmed {
+            // An operator's step may be needed as well as a fault, as in a failover.
+            if narrative.run.scenario.cluster.protocol.needs_program() {
+                confirmation.test_events(candidates::without_timed_settings(narrative), reruns);
+            }
             confirmation.weigh_design(report, reruns);
         } else {
-            confirmation.test_events(reruns);
+            confirmation.test_events(candidates::without_events(narrative), reruns);
         }
         confirmation.is_incomplete = reruns.budget.has_stopped();
         confirmation.triggers.order();
@@ -210,10 +214,10 @@ impl<'a> Confirmation<'a> {
     }
 
     /// Names the first event other than a fault without which the incident does not occur.
-    fn test_events(&mut self, reruns: &mut Reruns<'_>) {
-        for candidate in candidates::without_events(self.narrative) {
+    fn test_events(&mut self, candidates: Vec<Candidate>, reruns: &mut Reruns<'_>) {
+        for candidate in candidates {
             if let Some(result) = reruns.prevention(self.narrative, &candidate.scenario) {
-                let trigger = candidate.removed.map(|event| (Instant::ZERO, event));
+                let trigger = candidate.removed.map(|event| (Instant::NEVER, event));
                 self.triggers.extend(trigger);
                 return self.add(&candidate.condition, &result);
             }

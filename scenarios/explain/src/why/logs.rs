@@ -1,11 +1,13 @@
 //! Quotes the lines that real servers logged before an incident, and do not log without the faults.
 //!
 //! Only the servers know what a fault made them do. A failover can take fifty lines, so this picks the
-//! first new line on each of a few topics.
+//! first new line of all, and the last new line of the nodes that answered the incident's operations.
+//! Lines that keep being repeated are retries, and are left out.
 
+use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_file::family::Harness;
 use seedbed_file::trace::TraceEvent;
-use seedbed_ordered::{SortSlice, SortedSet};
+use seedbed_ordered::{SortSlice, SortedMap, SortedSet};
 use seedbed_session::evidence::Recording;
 use seedbed_text::visible;
 
@@ -13,21 +15,8 @@ use super::narrative::{Narrative, time};
 use super::reruns::{Detail, Reruns};
 use seedbed_experiments::timed;
 
-/// The words by which servers report a change of leader, data that is replaced, and damage. The
-/// earlier words of a topic are preferred.
-const TOPICS: [&[&str]; 3] = [
-    &["failover", "promot", "became leader", "elect", "leader"],
-    &[
-        "full resync",
-        "resync",
-        "truncat",
-        "discard",
-        "rollback",
-        "rewind",
-        "diverge",
-    ],
-    &["corrupt", "panic", "recover", "fatal", "error"],
-];
+/// The most times that a node may have logged a line that is quoted.
+const REPEATS_MAX: usize = 2;
 
 const QUOTE_CHARS_MAX: usize = 100;
 
@@ -46,7 +35,13 @@ pub(super) fn new_lines(narrative: &Narrative<'_>, reruns: &mut Reruns<'_>) -> O
     calm.nemeses.clear();
     calm.messages.clear();
     timed::replace(&mut calm, &[]);
-    if calm == *run.scenario {
+    // The report of a server that has exited already shows the end of its log.
+    let has_exited = narrative
+        .incident
+        .guarantees
+        .iter()
+        .any(|check| *check == PROGRAM_ERROR);
+    if has_exited || calm == *run.scenario {
         return None;
     }
     let rerun = reruns.run(&reruns.excerpt(&calm), reruns.seed, Detail::Trace)?;
@@ -57,13 +52,19 @@ pub(super) fn new_lines(narrative: &Narrative<'_>, reruns: &mut Reruns<'_>) -> O
         event.at <= narrative.incident.at && !usual.contains(&(event.node, shape(line)))
     });
 
-    let with_word = |word: &&str| new.iter().find(|(_, line)| shape(line).contains(word));
-    let on_topics = TOPICS
-        .iter()
-        .filter_map(|words| words.iter().find_map(with_word));
-    let mut chosen = Vec::from_iter(on_topics);
-    if chosen.is_empty() {
-        chosen.push(new.first()?);
+    let mut counts: SortedMap<_, usize> = SortedMap::new();
+    for (event, line) in &new {
+        *counts.entry((event.node, shape(line))).or_default() += 1;
+    }
+    new.retain(|(event, line)| counts[&(event.node, shape(line))] <= REPEATS_MAX);
+
+    let mut chosen = vec![new.first()?];
+    let witness = narrative.witness();
+    for id in witness.first().into_iter().chain(witness.last()) {
+        let node = run
+            .answer(run.history.operation(*id))
+            .map(|answer| answer.node);
+        chosen.extend(new.iter().rfind(|(event, _)| Some(event.node) == node));
     }
     chosen.order_by_key(|(event, _)| event.event);
     chosen.dedup_by_key(|(event, _)| event.event);

@@ -23,6 +23,9 @@ pub(super) const CONTINUATION_MAX: Span = Span::from_millis(5);
 /// The most nodes whose logs an explanation quotes, apart from the node that answered.
 const QUOTES_MAX: usize = 3;
 
+/// The most timed steps that an explanation mentions.
+const STEPS_MAX: usize = 2;
+
 impl<'a> Narrative<'a> {
     pub(super) fn explain_program(&mut self, harness: &dyn Harness) {
         if self
@@ -32,10 +35,12 @@ impl<'a> Narrative<'a> {
             .any(|it| *it == PROGRAM_ERROR)
         {
             self.fatal_input(harness);
+            self.mention_steps(harness);
         } else if harness.has_servers() {
             // Their messages can have any encoding, so only reruns can tell which faults mattered.
             self.recent_losses(harness, None);
-            if !self.mention_faults(Instant::ZERO, self.incident.at, &|_| true) {
+            let has_faults = self.mention_faults(Instant::ZERO, self.incident.at, &|_| true);
+            if !self.mention_steps(harness) && !has_faults {
                 let text =
                     "No fault came before it, so the servers allow this in normal operation.";
                 self.because(None, text.to_owned());
@@ -43,6 +48,24 @@ impl<'a> Narrative<'a> {
         } else if self.follow_messages(harness) != Some(true) {
             self.recent_losses(harness, None);
         }
+    }
+
+    /// Mentions the last commands of timed steps before the incident. Returns whether there were any.
+    fn mention_steps(&mut self, harness: &dyn Harness) -> bool {
+        let notes = self.run.notes().into_iter();
+        let earlier = notes.filter(|(event, _)| event.at <= self.incident.at);
+        let steps = Vec::from_iter(
+            earlier.filter_map(|(event, note)| Some((event, harness.step_words(note)?))),
+        );
+        for (event, words) in &steps[steps.len().saturating_sub(STEPS_MAX)..] {
+            let name = self.name(event.node);
+            self.because(
+                Some(*event),
+                text!("At {}, {name} {words}.", time(event.at)),
+            );
+            self.step_from_trace(*event);
+        }
+        !steps.is_empty()
     }
 
     /// Returns whether it has found a crash that spoiled a change to a file.

@@ -33,6 +33,8 @@ const ROWS_MAX: usize = 5_000_000;
 const PARAGRAPHS_MAX: usize = 3;
 /// The share of the budget that the reruns of the causes may use.
 const CAUSES_PERCENT: u64 = 30;
+/// The same for real servers, which have few settings to try.
+const SERVER_CAUSES_PERCENT: u64 = 60;
 
 /// A [stage of a report's text](Report::text_stages) that no later finding changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -357,7 +359,7 @@ impl Explainer<'_> {
         }
 
         let shorter = reruns.focus(&Vec::from_iter(narratives));
-        reruns.budget.begin_stage(CAUSES_PERCENT);
+        (reruns.budget).begin_stage(harness.map_or(CAUSES_PERCENT, |_| SERVER_CAUSES_PERCENT));
         let causes = Vec::from_iter(
             narratives
                 .iter()

@@ -31,7 +31,7 @@ const SHORT_RUN_STEPS: u64 = 5_000;
 /// A longer rerun is abandoned after this many times the steps that the original needs for the same duration.
 const GROWTH_MAX: u64 = 10;
 const TRACED_STEP_COST: u64 = 2;
-const STEPS_BETWEEN_REPORTS: u64 = 2_048;
+const STEPS_BETWEEN_REPORTS: u64 = 256;
 
 /// Opens a run of a changed scenario.
 pub(super) type Open<'a> = &'a dyn Fn(Scenario, Seed, Keep) -> Session;
@@ -108,6 +108,7 @@ impl<'a> Reruns<'a> {
         let run = narratives.first()?.run;
         self.cover(run.session);
         if run.scenario.cluster.protocol.needs_program() {
+            self.budget.extend_for(run.session.program_work());
             return None;
         }
         if self.is_costly() {
@@ -360,7 +361,7 @@ impl<'a> Reruns<'a> {
             return None;
         }
         let cost = if is_traced { TRACED_STEP_COST } else { 1 };
-        self.budget.pay_for_steps(cost * (run.position() - start));
+        (self.budget).pay_for_steps(cost * (run.position() - start) + run.program_work());
         self.run_count += 1;
         (run.is_over() || run.position() <= steps_max).then_some(run)
     }

@@ -15,6 +15,7 @@ pub const EXAMPLES: &[(&str, &str)] = &[
     ("servers.toml", include_str!("servers.toml")),
     ("postgresql.toml", include_str!("postgresql.toml")),
     ("redis.toml", include_str!("../program/starters/redis.toml")),
+    ("redis-protocol.toml", include_str!("redis-protocol.toml")),
     ("etcd.toml", include_str!("../program/starters/etcd.toml")),
     ("changes.toml", include_str!("changes.toml")),
     ("cluster.toml", include_str!("cluster.toml")),

@@ -33,6 +33,7 @@
 //! | `servers.rs`, `starters.rs` | the settings of real servers, whose nodes also exchange TCP segments, and files to start from |
 //! | `crashes.rs` | the aim of crashes, and the words for what they did to files |
 //! | `transcript.rs`, `contents.rs` | the messages and standard error that views and explanations use |
+//! | `readings.rs` | the values and roles of real servers over time |
 //!
 //! Maelstrom sends `init` and `topology` over its network before the workload starts. Here each
 //! server gives them to its program directly, and holds other messages until it has answered.
@@ -48,8 +49,10 @@ mod finals;
 mod generator;
 mod loops;
 mod message;
+mod meter;
 mod node;
 mod pictures;
+mod readings;
 mod reply;
 mod request;
 mod server;

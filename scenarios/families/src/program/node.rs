@@ -9,14 +9,15 @@ use bytes::Bytes;
 use seedbed_base::inspect::{Inspect, Rest, Role, Status};
 use seedbed_base::kv;
 use seedbed_checkers::history::Value;
-use seedbed_cluster::{DecodeResult, Hosted, NoteEffects, NoteInfo};
+use seedbed_cluster::{DecodeResult, Hosted, NoteEffects, NoteInfo, NoteMark};
 use seedbed_file::family::{Abort, Harness, STOPPED_READING, UNREPEATABLE};
 use seedbed_file::model::{Scenario, TimedFault};
-use seedbed_programs::Remark;
+use seedbed_programs::{Position, Remark};
 use seedbed_sim::{
     Context, Datum, DiskConfig, Halt, Kind, NodeId, NodeSpec, Outcome, Process, Reason, RequestId,
     Span, SyncTicket,
 };
+use seedbed_view::view::marks::Sign;
 use serde_json::Value as Json;
 
 use super::client::Client;
@@ -29,6 +30,9 @@ use crate::shared::BuiltIn;
 
 /// The most characters of a line of standard error that the trace keeps.
 const LOG_CHARS_MAX: usize = 2_000;
+
+/// The most characters of a step in a picture. Longer words would slide away from their time.
+const MARK_CHARS_MAX: usize = 20;
 
 /// The configuration that all nodes share.
 #[derive(Debug)]
@@ -54,6 +58,16 @@ enum NodeRole {
     Server(Server),
     Service(Service, Outbox),
     Client(Client),
+}
+
+impl Node {
+    /// Returns the position of a replica's program, once that takes requests.
+    pub(super) fn position(&self) -> Option<Position> {
+        match &self.role {
+            NodeRole::Server(server) if server.setup_step().is_none() => Some(server.position),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -281,7 +295,8 @@ impl Hosted<BuiltIn> for Node {
     }
 
     fn evidence(note: &Note) -> Option<Arc<dyn Any + Send + Sync>> {
-        let is_evidence = matches!(note, Note::Log(_)) || note.kind().0 == crashes::LOSS;
+        let is_evidence =
+            matches!(note, Note::Log(_) | Note::Step(_)) || note.kind().0 == crashes::LOSS;
         is_evidence.then(|| Arc::new(note.clone()) as _)
     }
 
@@ -292,8 +307,16 @@ impl Hosted<BuiltIn> for Node {
             }
             _ => String::new(),
         };
+        let mark = match note {
+            Note::Step(text) => {
+                let words = shortened(&text.replace('`', ""), MARK_CHARS_MAX);
+                Some(NoteMark::on_node(Sign::Trouble, &words))
+            }
+            _ => None,
+        };
         NoteInfo {
             reason,
+            mark,
             ..NoteInfo::default()
         }
     }
@@ -330,16 +353,17 @@ impl Hosted<BuiltIn> for Node {
 }
 
 fn decode_result(json: &Bytes) -> Value {
-    fn convert(json: Json) -> Value {
-        match json {
-            Json::Null => Value::Null,
-            Json::Bool(truth) => Value::Bool(truth),
-            Json::String(text) => text.into(),
-            Json::Array(items) => Value::List(items.into_iter().map(convert).collect()),
-            other => other
-                .as_i64()
-                .map_or_else(|| other.to_string().into(), Value::Int),
-        }
+    serde_json::from_slice(json).map_or(Value::Null, value_of)
+}
+
+pub(super) fn value_of(json: Json) -> Value {
+    match json {
+        Json::Null => Value::Null,
+        Json::Bool(truth) => Value::Bool(truth),
+        Json::String(text) => text.into(),
+        Json::Array(items) => Value::List(items.into_iter().map(value_of).collect()),
+        other => other
+            .as_i64()
+            .map_or_else(|| other.to_string().into(), Value::Int),
     }
-    serde_json::from_slice(json).map_or(Value::Null, convert)
 }

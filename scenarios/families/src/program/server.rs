@@ -42,7 +42,7 @@ const NOTICEABLE_DELAY: Span = Span::from_millis(1);
 
 #[derive(Clone)]
 pub(super) struct Server {
-    position: Position,
+    pub(super) position: Position,
     file: FileHandle,
     /// The events that the program has yet to get. Unless it is empty, a timer takes the next.
     queue: VecDeque<(Event, Chain)>,
@@ -291,6 +291,7 @@ impl Server {
         };
         let (position, output, remarks) = record.step(self.position, input);
         self.position = position;
+        config.settings.host.work.add(record.work(position));
         (output, remarks)
     }
 

@@ -17,7 +17,7 @@ const TEXT_BYTES_MAX: usize = 1 << 16;
 const COMMAND_BYTES_MAX: usize = 4_000;
 
 /// The placeholders that depend on the node. A node's name also stands for its address.
-const OWN: [&str; 4] = ["address", "folder", "name", "number"];
+const OWN: [&str; 5] = ["address", "folder", "index", "name", "number"];
 
 const KINDS: &[(&str, AdapterKind)] = &[
     ("program", AdapterKind::Program),
@@ -42,7 +42,10 @@ pub(super) struct Process {
     pub(super) command: String,
     /// The names of its nodes. If there are none, it runs on all.
     on: Vec<String>,
+    /// The names of the nodes that it waits for.
+    after: Vec<String>,
     ready: Option<Sign>,
+    restart: Vec<u8>,
     setup: bool,
     once: bool,
     retry: bool,
@@ -121,10 +124,34 @@ impl Settings {
 fn command<'a>(members: &'a Members<'_>) -> Form<'a, String> {
     form::sentence(COMMAND_BYTES_MAX).checked(|value, text| {
         check_placeholders(value, text, members);
-        if shlex::split(text).is_none_or(|words| words.is_empty()) {
+        let process = parse_command(text);
+        if process.words.is_empty() {
             value.fail("is not a command", "words, and quotes in pairs");
+        } else if (process.variables.iter()).any(|(name, _)| name.starts_with("LD_")) {
+            // Those would make a program that the user has named load any other.
+            value.fail("sets a variable of the dynamic linker", "it in `--env`");
         }
     })
+}
+
+/// Splits a command into words as a shell does, and takes the variables from its start.
+pub(super) fn parse_command(text: &str) -> ServerProcess {
+    let mut process = ServerProcess::default();
+    for word in shlex::split(text).unwrap_or_default() {
+        let is_name = |name: &str| {
+            !name.is_empty()
+                && name
+                    .bytes()
+                    .all(|it| it.is_ascii_alphanumeric() || it == b'_')
+        };
+        match word.split_once('=') {
+            Some((name, value)) if process.words.is_empty() && is_name(name) => {
+                process.variables.push((name.to_owned(), value.to_owned()));
+            }
+            _ => process.words.push(word),
+        }
+    }
+    process
 }
 
 fn node<'a>(members: &'a Members<'_>) -> Form<'a, String> {
@@ -144,7 +171,7 @@ fn step_fields(pass: &mut Pass<'_>, it: &mut CommandStep, members: &Members<'_>)
 
 fn process_fields(pass: &mut Pass<'_>, it: &mut Process, members: &Members<'_>) {
     let check = |value: &Value<'_>, text: &String| check_placeholders(value, text, members);
-    let (command, node) = (command(members), node(members));
+    let nodes = || node(members).array("nodes", 200).or(Vec::new());
     let file = form::sentence(255).checked(|value, path| {
         let is_name =
             |name: &str| !name.contains(['\\', '\0']) && !name.trim_matches('.').is_empty();
@@ -154,12 +181,16 @@ fn process_fields(pass: &mut Pass<'_>, it: &mut Process, members: &Members<'_>) 
         }
     });
     fields!(pass, "process" {
-        /// A program that `--server` names, and its arguments. Quotes work as in a shell, but no shell runs.
-        command: command => it.command, required: "a command";
+        /// A program that `--server` names, and its arguments. Quotes and a leading `NAME=value` work as in a shell, but no shell runs.
+        command: command(members) => it.command, required: "a command";
         /// The nodes that run it.
-        on: node.array("nodes", 200).or(Vec::new()) => it.on, default: "all";
+        on: nodes() => it.on, default: "all";
+        /// The nodes that must be ready before its first start. A node that is in the list waits only for those before it.
+        after: nodes() => it.after, default: "none";
         /// The port at which it listens once it is ready, or a text that it then writes.
         ready: sign(1..=u16::MAX, false).optional() => it.ready, default: "at once";
+        /// The exit statuses with which it ends on purpose. It then starts again after 100 ms, as under a supervisor.
+        restart: form::integer(0..=u8::MAX).array("statuses", 256).or(Vec::new()) => it.restart, default: "none";
         /// Whether it only prepares files, and needs no other node. It then runs once for all seeds, and nodes with the same set-up get copies of one folder.
         setup: form::flag().or(false) => it.setup;
         /// Whether it only prepares a new node, in every run. It must exit with status 0 before the next process starts.
@@ -177,11 +208,13 @@ fn process_fields(pass: &mut Pass<'_>, it: &mut Process, members: &Members<'_>) 
         pass.fail("text", "has no file", "its name in `file`");
     }
     if it.setup {
-        for field in ["ready", "once", "retry"] {
+        for field in ["after", "ready", "restart", "once", "retry"] {
             pass.fail(field, "has no effect with `setup`", "only one of them");
         }
     } else if it.once {
-        pass.fail("ready", "has no effect with `once`", "only one of them");
+        for field in ["ready", "restart"] {
+            pass.fail(field, "has no effect with `once`", "only one of them");
+        }
     } else if it.retry {
         pass.fail("retry", "has no effect without `once`", "`once = true`");
     }
@@ -212,6 +245,8 @@ fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
         port: form::integer(1..=u16::MAX) => it.port, required: "a port", default: "*required*, except for `program`", when: it.kind != AdapterKind::Program;
         /// For `redis`: the name of a master. `port` is then a Sentinel's, which is asked before each request.
         master: form::sentence(255).optional() => it.master, default: "none", when: is_redis;
+        /// For `redis`: the start of an error with which a server refuses a command without any effect, as a follower may. The other nodes are then asked in turn.
+        refused: form::sentence(255).optional() => it.refused, default: "none", when: is_redis;
         /// For `etcd`: whether a member answers reads without asking a majority.
         serializable: form::flag().or(false) => it.serializable, when: is_etcd;
         /// For `postgresql`: whether single reads go to the primary, or to the adapter's own node.
@@ -226,6 +261,10 @@ fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
         write: request("write", write) => it.write, required: "a request", default: "*required* for `http`", when: is_http;
         /// For `http`: the request that changes `{key}` to `{value}` if it holds `{from}`.
         cas: request("cas", &["key", "from", "value"]) => it.cas, default: "no such requests", when: is_http;
+        /// For `http`: a read that a server answers from its own state. Only the [values picture](../programs/servers.md#see-the-replicas) uses it.
+        local_read: request("read", read) => it.local_read, default: "`read`", when: is_http;
+        /// For `http`: a request that succeeds only at a leader. Only the values picture uses it.
+        leads: request("leads", &[]) => it.leads, default: "none", when: is_http;
     });
     it.isolation = (level != usual_level).then(|| level.to_owned());
     let is_served = match workload {
@@ -262,16 +301,18 @@ fn request_fields(pass: &mut Pass<'_>, it: &mut HttpRequest, verb: &str, fields:
         request: line => it.request, required: "a method and a path";
         /// The body. It is sent as JSON if it begins with a bracket, and as a form if it has `=`.
         body: form::text(COMMAND_BYTES_MAX).or(String::new()) => it.body, default: "empty";
-        /// For `read`: a JSON pointer to the value, which is an integer, a string with one, or a list of those.
+        /// For `read`: a JSON pointer to the value, such as `/data/{key}`. The value is an integer, a string with one, or a list of those.
         value: pointer.or(String::new()) => it.value, default: "the whole body", when: verb == "read";
         /// A status, or a text in the body, that a success has.
         success: status() => it.success, default: "any status from 200 to 299";
         /// For `read` and `cas`: a status, or a text in the body, that means that the key does not exist. `""` stands for a success with an empty body.
-        absent: status() => it.absent, default: "none", when: verb != "write";
+        absent: status() => it.absent, default: "none", when: verb == "read" || verb == "cas";
         /// For `cas`: a status, or a text in the body, that means that the key has another value.
         mismatch: status() => it.mismatch, default: "none", when: verb == "cas";
+        /// A status, or a text in the body, with which a server refuses the request without any effect, as a follower may. The other nodes are then asked in turn.
+        refused: status() => it.refused, default: "none", when: verb != "leads";
     });
-    let text = format!("{} {}", it.request, it.body);
+    let text = format!("{} {} {}", it.request, it.body, it.value);
     let used = Vec::from_iter(placeholders(&text));
     if let Some(name) = used.iter().find(|it| !fields.contains(it)) {
         pass.fail_table(
@@ -356,6 +397,7 @@ fn fill(text: &str, config: &Config, node: NodeId) -> String {
         let value = match placeholder {
             "folder" => Servers::FOLDER.to_owned(),
             "name" => config.addresses.name(node).to_owned(),
+            "index" => node.0.to_string(),
             "number" => (node.0 + 1).to_string(),
             other => Network::address(config.addresses.find(other).unwrap_or(node).0).to_string(),
         };
@@ -367,16 +409,17 @@ fn fill(text: &str, config: &Config, node: NodeId) -> String {
 pub(super) fn of_node(config: &Config, is_new: bool, cx: &Cx<'_>) -> Option<Box<Servers>> {
     let (settings, name) = (&config.settings, config.addresses.name(cx.node()));
     let filled = |text: &str| fill(text, config, cx.node());
-    let process_of = |command: &str| {
-        let mut process = ServerProcess::default();
-        process.words = shlex::split(&filled(command)).unwrap_or_default();
-        process
-    };
+    let process_of = |command: &str| parse_command(&filled(command));
     let (mut servers, mut setup) = (Box::<Servers>::default(), Box::<Servers>::default());
     for it in settings.processes.iter().filter(|it| it.is_on(name)) {
         let mut process = process_of(&it.command);
         (process.ready, process.once) = (it.ready.clone(), it.once || it.setup);
         (process.retry, process.input) = (it.retry, filled(&it.input));
+        process.restart.clone_from(&it.restart);
+        for other in it.after.iter().take_while(|other| *other != name) {
+            let index = config.addresses.find(other).map(|node| node.0);
+            (process.after).extend(index.map(|index| (other.clone(), index)));
+        }
         let owner = if it.setup { &mut setup } else { &mut servers };
         owner.processes.push(process);
         (owner.files).extend(it.file.clone().map(|file| (file, filled(&it.text))));
@@ -391,6 +434,7 @@ pub(super) fn of_node(config: &Config, is_new: bool, cx: &Cx<'_>) -> Option<Box<
     servers.adapter = (*settings.adapter).clone();
     servers.adapter.confirms_role = settings.edition() >= 4 && settings.adapter.master.is_some();
     servers.is_unprivileged = settings.is_unprivileged;
+    servers.is_awaited = settings.processes.iter().any(|it| !it.after.is_empty());
     // The reason must be known before the run ends.
     let left = (config.duration.as_nanos() / 10 * 9).saturating_sub(cx.clock().as_nanos());
     servers.ready_millis = is_new.then_some(left / 1_000_000);

@@ -9,6 +9,7 @@ use seedbed_sim::Span;
 use seedbed_storage::setting_table;
 use seedbed_storage::settings::{Form, Safer, Setting};
 
+use super::meter::Meter;
 use super::servers::{CommandStep, Process};
 use super::topology::Topology;
 
@@ -80,6 +81,8 @@ pub(super) struct Host {
     pub(super) protocols: Protocols,
     /// The record, once a run has begun.
     pub(super) record: Option<Arc<Record>>,
+    /// The work of the program in that run and its forks.
+    pub(super) work: Meter,
 }
 
 impl PartialEq for Host {
@@ -166,6 +169,7 @@ impl Default for Settings {
             host: Host {
                 protocols: Protocols::new(&[]),
                 record: None,
+                work: Meter::default(),
             },
         }
     }

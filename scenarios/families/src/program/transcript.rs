@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use imbl::Vector;
-use seedbed_cluster::recorder::{Contents, Observed, Recorder, RunState, Step, columns};
+use seedbed_cluster::recorder::{
+    Contents, Observed, Reading, ReadingScope, Recorder, RunState, Step, columns,
+};
+use seedbed_file::family::Harness;
 use seedbed_file::words;
 use seedbed_sim::{DropReason, EventId, Instant, NodeId, RecordKind};
 use seedbed_view::draw::scene::{Annotations, Period};
@@ -13,6 +16,7 @@ use seedbed_view::view::{ProtocolSection, SectionKind, TableCell, TableRow, Tabl
 use super::contents::shortened;
 use super::message::Message;
 use super::node::{Node, Note};
+use super::readings::{self, Bursts};
 
 /// The most messages, and the most lines of standard error. The oldest are discarded.
 const KEPT_MAX: usize = 1_000_000;
@@ -30,6 +34,8 @@ pub(super) struct Transcript {
     messages: Vector<Sent>,
     lost_count: u64,
     log: Vector<Logged>,
+    /// The steps of each replica, if those are real servers.
+    bursts: Vec<Bursts>,
 }
 
 #[derive(Clone)]
@@ -100,7 +106,14 @@ impl Recorder<Node> for Transcript {
                 _ => {}
             }
         }
+        if state.config.settings.has_servers() {
+            self.add_to_bursts(step, state);
+        }
         Vec::new()
+    }
+
+    fn readings(&self, state: &State<'_>, scope: &ReadingScope<'_>) -> Vec<Reading> {
+        readings::of_servers(&state.config.settings, &self.bursts, scope)
     }
 
     fn sections(&self, state: &State<'_>, _: &str) -> Vec<ProtocolSection> {
@@ -136,6 +149,18 @@ impl Recorder<Node> for Transcript {
 }
 
 impl Transcript {
+    fn add_to_bursts(&mut self, step: &Step<'_, Node>, state: &State<'_>) {
+        (self.bursts).resize_with(state.scenario.replicas.len(), Bursts::default);
+        let event = EventId(state.cluster.trace().count());
+        for &node in step.nodes {
+            let is_message = |event: &Observed<Node>| matches!(event, Observed::Delivered { to, .. } if *to == node);
+            if let Some(position) = state.process(node).and_then(Node::position) {
+                let is_message = step.events.iter().any(is_message);
+                self.bursts[node.index()].add(event, state.now, position, is_message);
+            }
+        }
+    }
+
     fn index_of(&self, send: EventId) -> Option<usize> {
         self.messages.binary_search_by_key(&send, |it| it.send).ok()
     }

@@ -5,14 +5,16 @@ use std::any::Any;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::history::{Function, History, Operation, Value};
 use seedbed_file::Protocols;
-use seedbed_file::family::{FileFact, FinalRequests, Harness, Protocol};
+use seedbed_file::family::{Access, FileFact, FinalRequests, Harness, Protocol};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_programs::Record;
 use seedbed_sim::{Fault, InFlight, NodeId, Seed, Span, Stream};
 
 use super::finals::{Finals, LIVENESS};
+use super::meter::Meter;
 use super::node::Note;
 use super::request::{self, Request};
+use super::servers::parse_command;
 use super::settings::{Crashes, Settings, Workload};
 use super::{crashes, generator};
 use crate::shared::settings_of;
@@ -28,6 +30,11 @@ impl Harness for Settings {
 
     fn begin_run(&mut self, seed: Seed) {
         self.host.record = self.host.protocols.records().map(|it| it.for_seed(seed.0));
+        self.host.work = Meter::default();
+    }
+
+    fn work(&self) -> u64 {
+        self.host.work.total()
     }
 
     fn prepare_for_crashes(&mut self) {
@@ -35,7 +42,7 @@ impl Harness for Settings {
     }
 
     fn server_programs(&self) -> Vec<String> {
-        let first = |command: &String| shlex::split(command)?.into_iter().next();
+        let first = |command: &String| parse_command(command).words.into_iter().next();
         let of_steps = self.steps.iter().map(|step| &step.command);
         let commands = self.processes.iter().map(|it| &it.command).chain(of_steps);
         Vec::from_iter(SortedSet::from_iter(commands.filter_map(first)))
@@ -105,6 +112,41 @@ impl Harness for Settings {
         match note.downcast_ref()? {
             Note::Log(line) => Some(line),
             _ => None,
+        }
+    }
+
+    fn step_words<'a>(&self, note: &'a dyn Any) -> Option<&'a str> {
+        match note.downcast_ref()? {
+            Note::Step(words) => Some(words),
+            _ => None,
+        }
+    }
+
+    fn accesses(&self, operation: &Operation) -> Vec<Access> {
+        let access = |key: String, is_write, value: Option<&Value>| Access {
+            key,
+            is_write,
+            value: value.filter(|value| **value != Value::Null).cloned(),
+        };
+        let key = operation.key.to_string();
+        match &operation.function {
+            Function::Read => vec![access(key, false, operation.returned())],
+            Function::Write(value)
+            | Function::Insert(value)
+            | Function::CompareAndSet { new: value, .. } => vec![access(key, true, Some(value))],
+            Function::Execute(asked) => {
+                let parts = operation.returned().unwrap_or(asked).as_list();
+                let part = |part: &Value| match part.as_list()? {
+                    [verb, key, value] => {
+                        let is_write = verb.as_text() != Some("r");
+                        Some(access(format!("k{key}"), is_write, Some(value)))
+                    }
+                    _ => None,
+                };
+                let parts = parts.filter(|_| self.workload.has_transactions());
+                parts.into_iter().flatten().filter_map(part).collect()
+            }
+            _ => Vec::new(),
         }
     }
 

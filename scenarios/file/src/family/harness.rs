@@ -2,7 +2,7 @@
 
 use std::any::Any;
 
-use seedbed_checkers::history::{Function, History, Operation};
+use seedbed_checkers::history::{Function, History, Operation, Value};
 use seedbed_programs::Record;
 use seedbed_sim::{Fault, Instant, NodeId, Seed, Span, Stream};
 
@@ -27,6 +27,10 @@ pub trait Harness {
     /// Prepares the settings for one run.
     fn begin_run(&mut self, seed: Seed);
 
+    /// Returns the real work of the program since the run began, as the number of its traced calls.
+    /// Budgets count each as a step, whether or not the record has spared the program that work.
+    fn work(&self) -> u64;
+
     /// Lets crashes that a search adds to a run act like those of a file.
     fn prepare_for_crashes(&mut self);
 
@@ -49,6 +53,9 @@ pub trait Harness {
     /// Returns the number that an operation writes, inserts or sends, by which explanations
     /// recognize it in messages.
     fn written_number(&self, operation: &Operation) -> Option<i64>;
+
+    /// Returns the parts of an operation, with what each has read if it succeeded.
+    fn accesses(&self, operation: &Operation) -> Vec<Access>;
 
     /// Returns the time from healing until the final requests, if the workload has any.
     fn rest(&self) -> Option<Span>;
@@ -104,6 +111,9 @@ pub trait Harness {
         None
     }
 
+    /// Returns the words that follow a node's name if a note is about the command of a timed step.
+    fn step_words<'a>(&self, note: &'a dyn Any) -> Option<&'a str>;
+
     /// Returns the record of the run that has [begun](Self::begin_run).
     fn record(&self) -> Option<&Record>;
 }
@@ -123,6 +133,15 @@ impl Clone for Box<dyn FinalRequests> {
     fn clone(&self) -> Self {
         self.fork()
     }
+}
+
+/// A read or a write of one key.
+pub struct Access {
+    /// The key, as the history names it.
+    pub key: String,
+    pub is_write: bool,
+    /// The value or the element that it writes, or the value that it has read.
+    pub value: Option<Value>,
 }
 
 /// A request for one replica.

@@ -38,7 +38,7 @@ pub use self::ability::Ability;
 pub use self::component::Component;
 pub use self::descriptor::{Descriptor, leader_or_follower};
 pub use self::harness::{
-    FileFact, FinalRequest, FinalRequests, Harness, STOPPED_READING, UNREPEATABLE,
+    Access, FileFact, FinalRequest, FinalRequests, Harness, STOPPED_READING, UNREPEATABLE,
 };
 pub use self::journal::{Abort, Journal, JournalEntry, JournalNote};
 pub use self::parts::{BalancerKinds, NodeGroup};

@@ -383,7 +383,8 @@ impl Report {
     }
 }
 
-fn is_right_refusal(operation: &Operation) -> bool {
+/// Returns whether an operation failed because of the data, as a read of an absent key does.
+pub fn is_right_refusal(operation: &Operation) -> bool {
     let is_right = |reason: &str| [ABSENT_KEY, OTHER_VALUE].contains(&reason);
     matches!(operation.completion(), Some(Completion::Fail(reason)) if is_right(reason))
 }

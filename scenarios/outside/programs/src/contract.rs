@@ -160,6 +160,12 @@ pub trait Instance: Send {
         Vec::new()
     }
 
+    /// Returns the real work of the last step, as the number of times that it was traced. The same
+    /// step always has the same work.
+    fn work(&self) -> u64 {
+        0
+    }
+
     /// Returns the relative path and the contents of each regular file in the node's folder.
     fn files(&self) -> Vec<(PathBuf, Vec<u8>)> {
         Vec::new()

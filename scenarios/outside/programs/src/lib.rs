@@ -1,6 +1,7 @@
 #![doc = include_str!("../README.md")]
 
 mod contract;
+mod inspection;
 #[cfg(not(target_family = "wasm"))]
 pub mod native;
 mod problem;
@@ -12,6 +13,7 @@ mod segment;
 mod servers;
 
 pub use contract::{Boot, Event, Input, Instance, Output, Program, Tier};
+pub use inspection::{Inspection, ServerRole, Subject};
 pub use problem::Problem;
 pub use record::{Position, Record};
 pub use remark::{DiskRules, FileOperation, FileVerb, LostChange, Remark};

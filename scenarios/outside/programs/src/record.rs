@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use seedbed_ordered::{SortedMap, SortedSet};
 use xxhash_rust::xxh3::xxh3_128;
 
-use crate::{Event, Input, Instance, Output, Problem, Program, Remark, Tier};
+use crate::{Event, Input, Inspection, Instance, Output, Problem, Program, Remark, Subject, Tier};
 
 /// The number of instances of one node that stay alive. It starts at enough to alternate between
 /// two forks, and grows if more forks run at once.
@@ -82,6 +82,8 @@ pub(crate) struct Tree {
     pub(crate) steps: Vec<Step>,
     /// The index of the step that leads to each position.
     pub(crate) indexes: SortedMap<Position, usize>,
+    /// The results of the inspections so far.
+    pub(crate) inspections: SortedMap<(Position, Vec<Subject>), Inspection>,
     /// The idle instances, least recently used first.
     live: Vec<Live>,
     /// The positions at which instances were killed to make room.
@@ -98,6 +100,8 @@ pub(crate) struct Step {
     pub(crate) input: Input,
     pub(crate) output: Arc<Output>,
     pub(crate) remarks: Vec<Remark>,
+    /// Its [work](Instance::work), which a saved record does not keep.
+    pub(crate) work: u64,
 }
 
 struct Live {
@@ -175,6 +179,7 @@ impl Record {
                 input,
                 output,
                 remarks,
+                work: live.instance.work(),
             },
         );
         let result = (to, Arc::clone(&step.output), step.remarks.clone());
@@ -183,6 +188,11 @@ impl Record {
         drop(tree);
         drop(evicted);
         result
+    }
+
+    /// Returns the [work](Instance::work) of the step that leads to a position.
+    pub fn work(&self, position: Position) -> u64 {
+        self.tree().step_to(position).map_or(0, |step| step.work)
     }
 
     /// Gives new instances the inputs of the first run, and returns the name of a node whose output
@@ -274,7 +284,7 @@ impl fmt::Debug for Record {
 
 impl Step {
     /// Returns whether a repetition of this step sent the same segments.
-    fn sent_the_same(&self, remarks: &[Remark]) -> bool {
+    pub(crate) fn sent_the_same(&self, remarks: &[Remark]) -> bool {
         let is_sent = |it: &&Remark| matches!(it, Remark::Sent(_));
         (self.remarks.iter().filter(is_sent)).eq(remarks.iter().filter(is_sent))
     }
@@ -300,6 +310,12 @@ impl Tree {
             }
         }
         paths
+    }
+
+    /// Iterates over the steps that lead to a position, from the last to the first.
+    pub(crate) fn path_to(&self, position: Position) -> impl Iterator<Item = &Step> {
+        let parent = |step: &&Step| Some(&self.steps[step.parent?]);
+        std::iter::successors(self.step_to(position), parent)
     }
 
     fn step_to(&self, position: Position) -> Option<&Step> {

@@ -85,14 +85,20 @@ impl Records {
 pub struct RecordCache(Mutex<Option<Arc<Record>>>);
 
 impl RecordCache {
-    /// The number of steps beyond which the record is released, to bound its memory.
-    const STEPS_MAX: usize = 200_000;
+    /// The number of steps beyond which later runs get a new record, to bound its memory.
+    const STEPS_MAX: usize = 500_000;
 
     /// Call this before each run.
     pub fn keep(&self, records: Option<&Records>, seed: u64) {
-        let record = records.map(|it| it.for_seed(seed));
+        if let Some(Records(Source::Program(_, by_seed))) = records {
+            let mut by_seed = by_seed.lock().unwrap_or_else(PoisonError::into_inner);
+            let record = by_seed.get(&seed).and_then(Weak::upgrade);
+            if record.is_some_and(|record| record.step_count() >= Self::STEPS_MAX) {
+                by_seed.remove(&seed);
+            }
+        }
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
-            record.filter(|it| it.step_count() < Self::STEPS_MAX);
+            records.map(|it| it.for_seed(seed));
     }
 }
 

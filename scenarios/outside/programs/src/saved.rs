@@ -254,6 +254,7 @@ impl<'a> Row<'a> {
             input,
             output: Arc::new(output),
             remarks: self.remarks,
+            work: 0,
         }
     }
 }

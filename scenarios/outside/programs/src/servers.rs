@@ -22,6 +22,9 @@ pub struct Servers {
     /// Whether the processes are told that they and their files belong to the user `nobody`.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub is_unprivileged: bool,
+    /// Whether a process of some node waits until other nodes are ready.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub is_awaited: bool,
     /// The commands that run once for all runs, with their files. A new node gets a copy of their folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub setup: Option<Box<Self>>,
@@ -41,6 +44,15 @@ impl Servers {
 pub struct ServerProcess {
     /// The name of a program that the user has supplied, followed by its arguments.
     pub words: Vec<String>,
+    /// The names and values of its own variables.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub variables: Vec<(String, String)>,
+    /// The names and indexes of the nodes that must be ready before its first start.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub after: Vec<(String, u32)>,
+    /// The exit statuses after which it starts again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restart: Vec<u8>,
     /// The sign that it is ready: a port that accepts connections, or a text in its output.
     pub ready: Option<Sign>,
     /// Whether it prepares the node, and then exits.
@@ -80,6 +92,9 @@ pub struct Adapter {
     /// Whether each new connection to that master first checks that it is one.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub confirms_role: bool,
+    /// The start of a further error with which a server of Redis's protocol refuses a command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused: Option<String>,
     /// Whether etcd may answer reads without asking a majority.
     pub serializable: bool,
     /// Whether PostgreSQL's reads go to the adapter's own node instead of the primary.
@@ -94,6 +109,12 @@ pub struct Adapter {
     pub write: Option<HttpRequest>,
     /// The HTTP request for `cas`.
     pub cas: Option<HttpRequest>,
+    /// The HTTP request for a read that a server answers by itself. Only inspections use it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub local_read: Option<HttpRequest>,
+    /// The HTTP request that succeeds only at a leader. Only inspections use it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leads: Option<HttpRequest>,
 }
 
 /// The protocol of an [`Adapter`].
@@ -130,4 +151,7 @@ pub struct HttpRequest {
     pub absent: Option<Sign>,
     /// The sign that a `cas` found another value.
     pub mismatch: Option<Sign>,
+    /// The sign that the server has not performed the request, so that another node may be asked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused: Option<Sign>,
 }

@@ -60,6 +60,7 @@ pub fn harm_words(incident: &IncidentView) -> &'static str {
         IncidentKind::LostWrite => "saved, then lost",
         IncidentKind::UndoneDelete => "undone later",
         IncidentKind::ConflictingWrites => "both succeed",
+        IncidentKind::IsolationAnomaly if violates("serializable") => "commits: no serial order",
         IncidentKind::Outage => "not served",
         kind => kind.title(),
     }

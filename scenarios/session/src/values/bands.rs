@@ -36,9 +36,30 @@ pub(super) struct State {
     pub(super) stored: StoredValue,
     /// The same, as a client would read it.
     pub(super) value: Option<Value>,
+    pub(super) knowledge: Knowledge,
+}
+
+/// The source of a state. Only those of real servers can be in doubt.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Knowledge {
+    Read,
+    /// It is what the node last told a client.
+    Inferred,
+    Unknown,
 }
 
 impl Band {
+    pub(super) fn of_states(node: NodeId, key: String, states: Vec<State>) -> Self {
+        assert!(!states.is_empty(), "a band has a first state");
+        Self {
+            node,
+            key,
+            is_whole: false,
+            states,
+            roles: Vec::new(),
+        }
+    }
+
     /// Returns the state just after an event.
     pub(super) fn at(&self, event: EventId) -> &State {
         let count = self
@@ -85,6 +106,7 @@ impl Band {
                     origin,
                     stored: StoredValue::Absent,
                     value: None,
+                    knowledge: Knowledge::Read,
                 });
             }
             self.states.push(State {
@@ -92,6 +114,7 @@ impl Band {
                 origin,
                 stored,
                 value,
+                knowledge: Knowledge::Read,
             });
         }
     }

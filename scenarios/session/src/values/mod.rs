@@ -9,7 +9,8 @@
 //!   the timeline ───────► overlay    faults, terms and harm
 //! ```
 //!
-//! A family may supply its own lanes, values and marks instead. It gets the same overlay.
+//! A family may supply its own lanes, values and marks instead. It gets the same overlay. Real servers
+//! get their bands and lines from `servers.rs`.
 //!
 //! Nothing is recorded for the picture while a run proceeds, so sweeps pay nothing for it.
 
@@ -18,6 +19,7 @@ mod lines;
 mod marks;
 mod overlay;
 mod scope;
+mod servers;
 
 use seedbed_base::inspect::StoredValue;
 use seedbed_base::kv::Content;
@@ -30,9 +32,10 @@ use seedbed_sim::NodeId;
 use seedbed_view::view::marks::Sign;
 use seedbed_view::view::values::{Change, Datum, Lane, Palette, Request, ValuesView, When};
 
-use self::bands::Band;
+use self::bands::{Band, Knowledge};
 use self::overlay::Overlay;
 use self::scope::Scope;
+use self::servers::Servers;
 use super::core::Core;
 use super::evidence::{Recording, missed_update};
 use super::plan::Plan;
@@ -46,6 +49,7 @@ const VALUE_CHARS_MAX: usize = 120;
 struct Builder<'a> {
     run: &'a Recording<'a>,
     core: &'a Core,
+    servers: Option<&'a Servers<'a>>,
     scope: Scope<'a>,
     bands: Vec<Band>,
     palette: Palette,
@@ -71,10 +75,15 @@ pub(super) fn view(
         overlay.add_unmarked_harm(&harms);
         return Some(own);
     }
-    let run =
-        Recording::new(&plan.scenario, session).filter(|_| plan.descriptor.replicates_keys)?;
+    let run = Recording::new(&plan.scenario, session)
+        .filter(|run| plan.descriptor.replicates_keys || servers::harness(run).is_some())?;
     let mut scope = Scope::choose(&run, story)?;
-    let bands = bands::replay(&run, &mut scope);
+    let servers = Servers::read(&run, (core, context), &scope);
+    let bands = match &servers {
+        Some(servers) => servers.bands(&scope),
+        None if plan.descriptor.replicates_keys => bands::replay(&run, &mut scope),
+        None => return None,
+    };
     if bands.is_empty() {
         return None;
     }
@@ -83,9 +92,10 @@ pub(super) fn view(
         run: &run,
         core,
         view: ValuesView {
-            title: title(plan, &scope.keys),
+            title: title(plan, &scope.keys, &bands),
             ..ValuesView::default()
         },
+        servers: servers.as_ref(),
         scope,
         bands,
         palette: Palette::default(),
@@ -93,7 +103,10 @@ pub(super) fn view(
     };
     builder.add_bands();
     builder.add_requests();
-    builder.add_lines();
+    match &servers {
+        Some(servers) => builder.add_servers(servers),
+        None => builder.add_lines(),
+    }
     builder.add_notes();
     builder.add_losses(&harms);
     let mut overlay = Overlay::new(&timeline, &mut builder.view, Some(builder.scope.last));
@@ -106,7 +119,7 @@ pub(super) fn view(
 }
 
 /// Names the keys and, since no line shows it, what a leader waits for before it acknowledges.
-fn title(plan: &Plan, keys: &[String]) -> String {
+fn title(plan: &Plan, keys: &[String], bands: &[Band]) -> String {
     let keys = words::list(keys.iter().map(|key| format!("“{key}”")));
     let awaited = |scenario: &Scenario| {
         (scenario.family())
@@ -118,7 +131,11 @@ fn title(plan: &Plan, keys: &[String]) -> String {
         (1..=plan.scenario.changes.len())
             .all(|count| awaited(plan.scenario.configuration_after(count)).as_ref() == Some(first))
     };
+    let mut states = bands.iter().flat_map(|band| &band.states);
     match awaited(&plan.scenario).filter(is_constant) {
+        _ if states.any(|state| state.knowledge == Knowledge::Inferred) => {
+            format!("Each node's value of {keys} · ? is inferred from its answers to clients")
+        }
         Some(awaited) => format!("Each node's value of {keys} · writes wait for {awaited}"),
         None => format!("Each node's value of {keys}"),
     }
@@ -163,13 +180,18 @@ impl Builder<'_> {
             changes.extend(
                 band.states
                     .iter()
-                    .map(|state| (state.when, lane, state.stored.clone())),
+                    .map(|state| (state.when, lane, state.stored.clone(), state.knowledge)),
             );
         }
         // Values get their colours in the order in which they first appear.
         changes.sort_by_key(|(when, ..)| *when);
-        for (when, lane, stored) in changes {
-            let values = self.data_of(&stored);
+        for (when, lane, stored, knowledge) in changes {
+            let mut values = self.data_of(&stored);
+            match knowledge {
+                Knowledge::Read => {}
+                Knowledge::Inferred => values[0].text.push('?'),
+                Knowledge::Unknown => values = vec![Datum::colourless("unknown")],
+            }
             self.view.changes.push(Change { lane, when, values });
         }
     }
@@ -203,14 +225,23 @@ impl Builder<'_> {
         let verb = match &operation.function {
             Function::Read if !operation.is_ok() => return ("reads".to_owned(), Datum::default()),
             Function::Read => {
-                let mut result = self.datum_of(operation.returned());
+                let returned = operation.returned().cloned();
+                let shown = match self.servers {
+                    Some(servers) => returned.map(|value| servers.in_story(value)),
+                    None => returned,
+                };
+                let mut result = self.datum_of(shown.as_ref());
                 if result.hue.is_none() {
                     "nothing".clone_into(&mut result.text);
                 }
                 return ("reads".to_owned(), result);
             }
             Function::Execute(statement) => {
-                return (String::new(), Datum::colourless(operation.show(statement)));
+                let words = match self.servers {
+                    Some(servers) => servers.transaction_words(operation),
+                    None => operation.show(statement),
+                };
+                return (String::new(), Datum::colourless(words));
             }
             Function::Write(_) => "writes".to_owned(),
             Function::Delete => "deletes".to_owned(),

@@ -1,5 +1,6 @@
 //! Chooses the keys and the operations that a values picture is about.
 
+use seedbed_checkers::checkers::workloads::is_final;
 use seedbed_checkers::history::Operation;
 use seedbed_cluster::recorder::StoryScope;
 use seedbed_ordered::SortSlice;
@@ -7,6 +8,7 @@ use seedbed_sim::EventId;
 use seedbed_view::view::IncidentKind;
 
 use super::bands::Band;
+use super::servers;
 use crate::evidence::{Recording, stored_key};
 
 /// The number of bands up to which further keys are added.
@@ -31,6 +33,19 @@ pub(super) struct Scope<'a> {
 
 fn is_scripted(operation: &Operation) -> bool {
     &*operation.load == "script"
+}
+
+/// Returns the keys that an operation names. A statement names none, unless real servers get it.
+fn named_keys(run: &Recording<'_>, operation: &Operation) -> Vec<String> {
+    match servers::harness(run) {
+        Some(harness) => Vec::from_iter(
+            harness
+                .accesses(operation)
+                .into_iter()
+                .map(|access| access.key),
+        ),
+        None => Vec::from_iter((!operation.executes()).then(|| stored_key(operation))),
+    }
 }
 
 impl<'a> Scope<'a> {
@@ -70,18 +85,21 @@ impl<'a> Scope<'a> {
             [] => keys_of(run, &witness),
             given => given.to_vec(),
         };
-        let mut operations =
-            Vec::from_iter(run.history.operations().filter(|operation| {
-                !operation.executes() && keys.contains(&stored_key(operation))
-            }));
-        let is_generated = !operations.iter().all(|operation| is_scripted(operation));
+        let proves = |operation: &Operation| witness.iter().any(|other| other.id == operation.id);
+        let mut operations = Vec::from_iter(run.history.operations().filter(|operation| {
+            (!is_final(operation) || proves(operation))
+                && named_keys(run, operation)
+                    .iter()
+                    .any(|key| keys.contains(key))
+        }));
+        let is_generated =
+            !(operations.iter()).all(|operation| is_scripted(operation) || is_final(operation));
         let most = if is_generated {
             GENERATED_MAX
         } else {
             SCRIPTED_MAX
         };
         // A long story ends with its incident. Generated reads that prove nothing are left out.
-        let proves = |operation: &Operation| witness.iter().any(|other| other.id == operation.id);
         if operations.iter().any(|operation| proves(operation)) {
             operations.retain(|operation| {
                 is_scripted(operation) || operation.is_update() || proves(operation)
@@ -151,8 +169,8 @@ impl<'a> Scope<'a> {
 
 /// Returns the keys of the first incident, or else of the script, or else the first that was written.
 fn keys_of(run: &Recording<'_>, witness: &[&Operation]) -> Vec<String> {
-    let key_of = |operation: &Operation| (!operation.executes()).then(|| stored_key(operation));
-    let mut candidates = Vec::from_iter(witness.iter().filter_map(|operation| key_of(operation)));
+    let named = |operation: &Operation| named_keys(run, operation);
+    let mut candidates = Vec::from_iter(witness.iter().flat_map(|operation| named(operation)));
     if candidates.is_empty() {
         let divergent = run
             .evidence
@@ -169,14 +187,14 @@ fn keys_of(run: &Recording<'_>, witness: &[&Operation]) -> Vec<String> {
                 .filter(|operation| is_scripted(operation)),
         );
         script.order_by_key(|operation| operation.is_update());
-        candidates.extend(script.into_iter().filter_map(key_of));
+        candidates.extend(script.into_iter().flat_map(named));
     }
     if candidates.is_empty() {
         let mut updates = run
             .history
             .operations()
             .filter(|operation| operation.is_update());
-        candidates.extend(updates.find_map(key_of));
+        candidates.extend(updates.find_map(|update| named(update).into_iter().next()));
     }
     if candidates.is_empty() {
         let rows = run

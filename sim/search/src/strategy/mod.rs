@@ -53,18 +53,26 @@ impl Version {
     /// Faults and requests are also aimed at the nodes where they matter.
     pub const CURRENT: Self = Self("aimed");
 
+    /// The same, but most seeds hold faults back while few requests succeed. This is the current
+    /// version for real servers.
+    pub const PACED: Self = Self("paced");
+
     pub(crate) const ALL: [Self; 3] = [Self::INDEPENDENT, Self::COORDINATED, Self::CURRENT];
 
     /// Returns the version that a file calls `name`. The oldest files name none.
     pub fn stored(name: Option<&str>) -> Option<Self> {
-        Self::ALL
-            .into_iter()
+        (Self::ALL.into_iter().chain([Self::PACED]))
             .find(|version| version.0 == name.unwrap_or(Self::INDEPENDENT.0))
     }
 
     /// Returns the name that [`stored`](Self::stored) reads.
     pub fn stored_name(self) -> Option<&'static str> {
         (self != Self::INDEPENDENT).then_some(self.0)
+    }
+
+    /// Returns whether new seeds of some system have this version.
+    pub fn is_current(self) -> bool {
+        self == Self::CURRENT || self == Self::PACED
     }
 
     pub(crate) fn name(self) -> &'static str {
@@ -238,6 +246,7 @@ pub struct Adversary {
     cues: Option<Cues>,
     is_aimed: bool,
     is_fully_aimed: bool,
+    is_paced: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -293,8 +302,10 @@ impl Adversary {
             target: target.into(),
             style,
             cues: has_bursts.then(|| Cues::new(seed, has_partition)),
-            is_aimed: version == Version::CURRENT,
+            is_aimed: version.is_current(),
             is_fully_aimed: false,
+            // Some bugs need one fault after another.
+            is_paced: version == Version::PACED && Stream::named(seed, "hunt/pace").below(5) > 0,
         }
     }
 
@@ -312,6 +323,11 @@ impl Adversary {
             self.cues = self.cues.map(|_| Cues::new(self.seed, false));
         }
         self
+    }
+
+    /// Returns whether the host is to hold this seed's faults back while few requests succeed.
+    pub fn is_paced(&self) -> bool {
+        self.is_paced
     }
 
     /// Returns the faults that are known before the run.

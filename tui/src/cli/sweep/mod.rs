@@ -12,6 +12,7 @@ mod search;
 mod upgrade;
 mod wanted;
 
+use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use anyhow::{Context, bail};
@@ -66,6 +67,19 @@ pub(super) fn sweep(env: &Environment, request: &Options) -> anyhow::Result<Exit
     let begun = begin(request, &header, &text, &mut tally, &runner)?;
     let mut difference: Option<(u64, Box<Difference>)> = None;
     let mut out = begun.file;
+    // The record of a failing seed spares its program from running again for the report.
+    let failed_records = Mutex::new(Vec::new());
+    let run_seed = |seed| {
+        let record = env.records().map(|records| records.for_seed(seed));
+        let result = super::program::beside_nodes(env.records(), || runner.run(&header, seed));
+        if result.line.failing && runner.hunt.is_some() {
+            let mut records = failed_records
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner);
+            records.extend(record);
+        }
+        result
+    };
     if !begun.is_complete {
         let rest = Seeds {
             from: begun.next_seed,
@@ -108,12 +122,7 @@ pub(super) fn sweep(env: &Environment, request: &Options) -> anyhow::Result<Exit
             }
             Ok(())
         };
-        let swept = workers::run_all(
-            (rest, header.until),
-            jobs,
-            |seed| super::program::beside_nodes(env.records(), || runner.run(&header, seed)),
-            take,
-        );
+        let swept = workers::run_all((rest, header.until), jobs, run_seed, take);
         bar.finish_and_clear();
         swept.or_else(|error| error.downcast().map(|OutOfTime| ()))?;
         if let Some((file, line)) = out.as_mut().zip(file::last_counts(counter.as_mut())) {

@@ -92,7 +92,7 @@ pub(super) fn report(
     };
     let (outcome, rest) = finding::split_outcome(summary);
     if request.format == Format::Text {
-        print(outcome)?;
+        print(&format!("{outcome}{}", finding::first_look(&finding)))?;
     }
     let saved = Saved::new(
         env,

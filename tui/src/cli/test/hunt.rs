@@ -15,8 +15,8 @@ use super::{conclusion, has_started, print_logs, results_json};
 use crate::cli::arguments::Format;
 use crate::cli::environment::Environment;
 use crate::cli::exit::Exit;
-use crate::cli::finding::{Saved, split_outcome};
-use crate::cli::output::print_as;
+use crate::cli::finding::{Saved, first_look, split_outcome};
+use crate::cli::output::{print, print_as};
 use crate::cli::{program, progress, sweep, workers};
 
 const SHRUNK_FILE: &str = "shrunk.toml";
@@ -84,6 +84,9 @@ pub(super) fn hunt(
         )?;
         return Ok(exit);
     };
+    if arguments.format == Format::Text {
+        print(&format!("{outcome}{}", first_look(&finding)))?;
+    }
     let path = folder::reserve(parent)?;
     let (session, run) = super::run(env, &finding.scenario, finding.seed.0);
     let results = results_json(&session.report().to_json(), exit, Some(&path));
@@ -121,7 +124,7 @@ pub(super) fn hunt(
         arguments.format,
         &match arguments.format {
             Format::Text => format!(
-                "{outcome}{}whole run {}\n\n{}",
+                "{}whole run {}\n\n{}",
                 saved.to_text(env, rest, arguments.layout.details),
                 path.display(),
                 conclusion(exit)

@@ -87,6 +87,12 @@ fn exactly_the_synced_changes_are_sure_to_survive() {
             "sendfile(open('c', O_RDWR | O_CREAT), open('a', 0), 0, 1); sync()",
             "a=1 c=1",
         ),
+        ("m = mmap.mmap(open('a', O_RDWR), 1); m[0] = 50", "a=1"),
+        (
+            "m = mmap.mmap(open('a', O_RDWR), 1); m[0] = 50; m.flush(); m[0] = 51",
+            "a=2",
+        ),
+        ("mmap.mmap(open('a', O_RDWR), 1)[0] = 50; flush('a')", "a=2"),
         (
             "system('printf 2 >>a; sync a; printf 3 >>$TMPDIR/a')",
             "a=12",
@@ -147,15 +153,9 @@ fn links_do_not_lead_a_power_cut_out_of_the_folder() {
 
 #[test]
 #[ignore = "needs the exact tier and Python"]
-fn writes_through_memory_and_outside_the_folder_are_not_simulated() {
-    let script = Script::python(NODE);
-    for code in [
-        "put('a', '1'); mmap.mmap(open('a', O_RDWR), 1)[0] = 50",
-        "put(sys.argv[0] + '.state', '1')",
-    ] {
-        assert!(
-            is_unsimulated(&after_cut(&script, code, CrashPolicy::Drop, 1).0),
-            "{code}"
-        );
-    }
+fn a_write_outside_the_folder_is_not_simulated() {
+    let (script, code) = (Script::python(NODE), "put(sys.argv[0] + '.state', '1')");
+    assert!(is_unsimulated(
+        &after_cut(&script, code, CrashPolicy::Drop, 1).0
+    ));
 }

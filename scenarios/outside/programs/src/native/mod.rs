@@ -262,6 +262,10 @@ impl Instance for Node {
         std::mem::take(&mut self.remarks)
     }
 
+    fn work(&self) -> u64 {
+        self.running.as_ref().map_or(0, |running| running.work())
+    }
+
     fn files(&self) -> Vec<(PathBuf, Vec<u8>)> {
         self.folder
             .as_ref()

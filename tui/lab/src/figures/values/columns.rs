@@ -297,7 +297,12 @@ impl Assignment<'_> {
         // A response must not hide the line of its request.
         let can_share = latest.is_empty() && self.view.lanes[line.to].is_band;
         let is_free = latest.column < left && !has_crossed || latest.column == left && can_share;
-        let column = if is_free && self.is_uneventful(line.left, line.arrived) {
+        // The changes of one node's keys keep their order too.
+        let node = self.view.lanes[line.to].node;
+        let mut bands = self.view.lanes.iter().zip(&self.latest);
+        let is_overtaken = node.is_some()
+            && bands.any(|(lane, it)| lane.node == node && it.has_change && it.column > left);
+        let column = if is_free && !is_overtaken && self.is_uneventful(line.left, line.arrived) {
             left
         } else {
             self.open(line.arrived)

@@ -8,6 +8,7 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use super::aio::AIO_CALLS;
+use super::conditional::{ABOUT_A_PROCESS, CONDITIONAL};
 use super::file_calls::CHANGING;
 use super::identity::{NAMING, NOBODY, USER_CALLS};
 use super::machine::MACHINE_CALLS;
@@ -40,7 +41,7 @@ pub(super) const SENDING: &[i64] = &[SYS_sendto, SYS_sendmsg, SYS_sendmmsg];
 #[rustfmt::skip]
 pub(super) const HIDING: &[i64] = &[
     SYS_uname, SYS_ioctl, SYS_getdents64, SYS_utimensat, SYS_readlink, SYS_readlinkat, SYS_shutdown,
-    SYS_getpgrp, SYS_setsid, SYS_pidfd_send_signal,
+    SYS_getpgrp, SYS_setsid, SYS_pidfd_send_signal, SYS_clock_getres,
 ];
 
 /// The calls that depend on real time. They run, and are reported.
@@ -68,9 +69,6 @@ const CHEAP_POLLS: u32 = 32;
 /// The number of yields that count as no polls, between two moments at which all threads wait. Locks
 /// spin for a while before they sleep.
 const CHEAP_YIELDS: u32 = 1024;
-/// The time for which a node may keep reading clocks before that counts as polling. A handler
-/// may time each of its steps.
-const CHEAP_READING_NANOS: u64 = 10_000_000;
 /// The results with which the kernel marks a call that a signal has interrupted.
 const RESTARTS: std::ops::RangeInclusive<i64> = -516..=-512;
 /// The most random bytes that one call returns.
@@ -163,7 +161,10 @@ impl Tracer {
             number if AIO_CALLS.contains(&number) => self.aio_call(call),
             SYS_sendto | SYS_sendmsg => Ok(Reply::Allow),
             SYS_timer_create | SYS_timer_delete => self.timer_call(call).map(Reply::Return),
-            number if matches!(number, SYS_open | SYS_openat) || CHANGING.contains(&number) => {
+            number
+                if matches!(number, SYS_open | SYS_openat | SYS_msync)
+                    || CHANGING.contains(&number) =>
+            {
                 self.begin_file_call(call)
             }
             SYS_read | SYS_readv | SYS_recvfrom | SYS_recvmsg => self.read(call, 0),
@@ -182,14 +183,20 @@ impl Tracer {
         {
             return reply.into();
         }
+        if let Some((_, index)) = ABOUT_A_PROCESS.iter().find(|it| it.0 == call.number) {
+            return self.call_about_a_process(call, *index).into();
+        }
         let reply = match call.number {
+            number if CONDITIONAL.contains(&number) => self.conditional_call(call),
+            SYS_mmap => Ok(self.map_file(call)),
+            SYS_clock_getres => self.describe_clock(call),
             SYS_uname => self.describe_host(call),
             SYS_ioctl => self.control_file(call),
             SYS_getdents64 => self.list_folder(call),
             SYS_utimensat => self.set_file_time(call),
             SYS_shutdown => self.socket_call(call),
             SYS_getpgrp | SYS_setsid => self.run_with_real_ids(call).map(Reply::Return),
-            SYS_pidfd_send_signal => Ok(self.let_signal_pass(call.arguments[1])),
+            SYS_pidfd_send_signal => self.let_signal_pass(call.arguments[1]),
             number if SENDING.contains(&number) => self.refuse_datagram(call),
             number if SIGNAL_FILE_CALLS.contains(&number) => self.create_signal_file(call),
             number if SEGMENT_CALLS.contains(&number) => self.segment_call(call),
@@ -321,56 +328,6 @@ impl Tracer {
         }
     }
 
-    /// Returns the difference between a clock and the monotonic clock, modulo 2^64. Clocks of CPU
-    /// time are the monotonic clock.
-    pub(super) fn clock_offset(&self, clock: i32) -> u64 {
-        match clock {
-            CLOCK_REALTIME | CLOCK_REALTIME_COARSE => self.clock.wall_offset,
-            _ => 0,
-        }
-    }
-
-    /// Returns the node's calendar time, in nanoseconds since 1970.
-    pub(super) fn wall_time(&self) -> u64 {
-        self.clock.now.wrapping_add(self.clock.wall_offset)
-    }
-
-    fn read_clock(&mut self, call: &Call) -> Result<i64, Errno> {
-        let since = *self.reading_since.get_or_insert(self.clock.now);
-        if self.clock.now - since >= CHEAP_READING_NANOS {
-            self.charge_poll();
-        }
-        let [first, second, ..] = call.arguments;
-        let (process, now) = (self.process(call)?, self.clock.now);
-        let wall = self.wall_time();
-        let timeval = |nanos| [nanos / NANOS_PER_SEC, nanos % NANOS_PER_SEC / 1_000];
-        let mut result = 0;
-        match call.number {
-            SYS_clock_gettime => {
-                let time = now.wrapping_add(self.clock_offset(first as i32));
-                process.write_words(second, &[time / NANOS_PER_SEC, time % NANOS_PER_SEC])?;
-            }
-            SYS_gettimeofday => {
-                process.write_words(first, &timeval(wall))?;
-                process.write_words(second, &[0])?;
-            }
-            SYS_time => {
-                result = wall / NANOS_PER_SEC;
-                process.write_words(first, &[result])?;
-            }
-            SYS_times => {
-                result = now / (NANOS_PER_SEC / 100);
-                process.write_words(first, &[result, 0, 0, 0])?;
-            }
-            _ => {
-                let mut usage = [0; size_of::<rusage>() / 8];
-                usage[..2].copy_from_slice(&timeval(now));
-                process.write_words(second, &usage)?;
-            }
-        }
-        Ok(result.cast_signed())
-    }
-
     pub(super) fn fill_random(
         &mut self,
         call: &Call,
@@ -406,12 +363,15 @@ impl Tracer {
             signal = third;
         }
         let _ = ptrace::setregs(call.thread, *call.registers);
-        Ok(self.let_signal_pass(signal))
+        self.let_signal_pass(signal)
     }
 
-    fn let_signal_pass(&mut self, signal: u64) -> Reply {
+    fn let_signal_pass(&mut self, signal: u64) -> Result<Reply, Errno> {
+        if [SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU].contains(&(signal as i32)) {
+            return self.unsimulated("a signal that stops a process, such as SIGSTOP");
+        }
         self.may_have_signals = true;
         self.has_strays |= signal as i32 == SIGKILL;
-        Reply::Allow
+        Ok(Reply::Allow)
     }
 }

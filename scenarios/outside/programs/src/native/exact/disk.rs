@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
-use nix::libc::{O_ACCMODE, O_RDONLY, O_TMPFILE, SYS_sync, SYS_syncfs};
+use nix::libc::{O_ACCMODE, O_RDONLY, O_TMPFILE, SYS_msync, SYS_sync, SYS_syncfs};
 use seedbed_ordered::SortedMap;
 use seedbed_sim::{Seed, Stream};
 
@@ -71,7 +71,12 @@ impl Disk {
             }
             (Some(folder), Some(rules)) if rules.has_lost_power => {
                 let mut random = Stream::named(Seed(boot.seed), "power");
-                return folder.cut_power(&self.root, rules.policy, &mut random);
+                return folder.cut_power(
+                    &self.root,
+                    rules.policy,
+                    &mut random,
+                    input.at.as_nanos(),
+                );
             }
             _ => {}
         }
@@ -125,7 +130,7 @@ impl Tracer {
     pub(super) fn begin_file_call(&mut self, call: &Call) -> Result<Reply, Errno> {
         // Programs fall back to a named file, because many file systems refuse this flag.
         let flags = call.open_flags(self.process(call)?).unwrap_or(0);
-        if self.disk.folder.is_some() && flags & O_TMPFILE == O_TMPFILE {
+        if flags & O_TMPFILE == O_TMPFILE {
             return Err(Errno::EOPNOTSUPP);
         }
         // A later run would find what this one writes to an existing file.
@@ -151,17 +156,33 @@ impl Tracer {
         };
         let alias = self.alias(call.thread);
         self.disk.waiting.insert(alias, operation);
+        if target.verb == FileVerb::Sync {
+            self.compare_mapped((!syncs_everything(call)).then_some(&target.handle));
+        }
         let sequence = self.disk.folder.as_ref().map_or(0, |it| it.sequence);
         let condition = Condition::Disk {
             round: self.round,
             sequence,
         };
-        Ok(park(condition, Some(self.clock.now.saturating_add(nanos))))
+        let end = self.clock.now.saturating_add(nanos);
+        Ok(park(condition, Some(end.into())))
+    }
+
+    fn compare_mapped(&mut self, only: Option<&Path>) {
+        if let Some(folder) = &mut self.disk.folder
+            && let Err(error) =
+                folder.compare_mapped(&self.disk.root, only, self.clock.now - UPTIME)
+        {
+            self.remarks.push(failure(&error));
+        }
     }
 
     /// Performs an operation outside a crash test.
     fn change_at_once(&mut self, call: &Call, target: &Target) -> Result<Reply, Errno> {
-        if !target.verb.changes_names() {
+        // Nothing is lost outside a crash test, so no server needs to wait for the real disk.
+        if target.verb == FileVerb::Sync && self.has_servers {
+            return Ok(Reply::Return(0));
+        } else if !target.verb.changes_names() {
             self.note_change(target);
             return Ok(Reply::Allow);
         }
@@ -196,7 +217,14 @@ impl Tracer {
         };
         self.remarks.push(Remark::Done(operation.clone()));
         self.note_change(&target);
-        if let Some(folder) = &mut self.disk.folder {
+        if call.number == SYS_msync {
+            for mapping in call.synced_mappings() {
+                self.compare_mapped(Some(&mapping.path));
+                if let Some(folder) = &mut self.disk.folder {
+                    folder.sync_part(&mapping.path, &mapping.offsets);
+                }
+            }
+        } else if let Some(folder) = &mut self.disk.folder {
             let (stamp, file) = (
                 folder.stamp(operation, self.clock.now - UPTIME),
                 &target.handle,

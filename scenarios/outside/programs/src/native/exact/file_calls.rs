@@ -73,6 +73,15 @@ impl Call {
             SYS_fsync | SYS_fdatasync => {
                 return self.usable_file(process).and(self.by_descriptor(Sync));
             }
+            SYS_msync => {
+                let mut paths = self.synced_mappings().into_iter().map(|part| part.path);
+                return paths.find(|path| path.is_file()).map(|handle| Target {
+                    verb: Sync,
+                    endangered: Vec::new(),
+                    paths: vec![handle.clone()],
+                    handle,
+                });
+            }
             _ => return self.by_descriptor(Write),
         };
         let mut paths: Vec<_> = names

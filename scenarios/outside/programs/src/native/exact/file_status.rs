@@ -120,16 +120,23 @@ impl Tracer {
             },
             _ => STAT,
         };
-        let (process, address) = (self.process(call)?, call.arguments[layout.argument]);
+        let (address, now) = (call.arguments[layout.argument], self.wall_time());
         let mut file = Description([0; DESCRIPTION_BYTES]);
-        process.read(address, &mut file.0)?;
+        self.process(call)?.read(address, &mut file.0)?;
 
         let mut device = file.get(layout.device.clone());
         if is_statx {
             device = makedev(device as u32, (device >> 32) as u32);
         }
         let inode = file.get(layout.inode.clone());
-        let own = self.disk.inodes.get(RealFile { device, inode });
+        let (real, inodes) = (RealFile { device, inode }, &mut self.disk.inodes);
+        let kind = file.get(layout.mode) as u32 & S_IFMT;
+        let has_name = file.get(layout.link_count.clone()) > 0;
+        let own = match kind {
+            _ if !has_name => inodes.get_removed(real),
+            S_IFIFO | S_IFSOCK => Some(inodes.get_special(real, now)),
+            _ => inodes.get(real),
+        };
         let change = layout.times.start + 32;
         let really_changed_at = (
             file.get(change..change + 8).cast_signed(),
@@ -149,9 +156,9 @@ impl Tracer {
         }
         if let Some(own) = own {
             // The rest depends on the real file system.
-            if file.get(layout.mode) as u32 & S_IFMT == S_IFDIR {
+            if kind == S_IFDIR {
                 file.set(layout.size.clone(), BLOCK_BYTES);
-                file.set(layout.link_count, 1);
+                file.set(layout.link_count, has_name.into());
             }
             let size = file.get(layout.size).next_multiple_of(BLOCK_BYTES);
             file.set(layout.sector_count, size / 512);
@@ -164,7 +171,7 @@ impl Tracer {
             };
             file.set(layout.device, device);
         }
-        process.write(address, &file.0)?;
+        self.process(call)?.write(address, &file.0)?;
         Ok(Reply::Return(0))
     }
 

@@ -9,6 +9,8 @@ use nix::libc::*;
 use nix::unistd::Pid;
 
 use super::calls::{Call, Reply};
+use super::clocks::ClockKind;
+use super::mappings;
 use super::tracer::{State, Thread, Tracer};
 use super::waits::{Condition, park};
 
@@ -42,8 +44,8 @@ impl Tracer {
             FUTEX_WAIT | FUTEX_WAIT_BITSET => {
                 expect(value)?;
                 let clock = match operation & FUTEX_CLOCK_REALTIME {
-                    0 => CLOCK_MONOTONIC,
-                    _ => CLOCK_REALTIME,
+                    0 => ClockKind::Monotonic,
+                    _ => ClockKind::Calendar,
                 };
                 let deadline = self.deadline(call, fourth, 1, has_bitset.then_some(clock))?;
                 let futex = Futex {
@@ -143,15 +145,16 @@ impl Tracer {
         }
     }
 
-    /// Wakes the threads whose futex words have been cleared. When a thread ends, the kernel clears the
-    /// word that its joiner waits on, without a call that could be trapped.
-    pub(super) fn wake_joiners(&mut self) {
+    /// Wakes the threads whose futex words the kernel has changed, without a call that could be trapped.
+    /// When a thread ends, it clears the word of its joiner, and marks the robust mutexes that it held.
+    pub(super) fn wake_survivors(&mut self) {
         for thread in &mut self.threads {
             if let Some(process) = self.processes.get(&thread.process)
                 && let Some(condition) = thread.condition()
                 && let Condition::Futex(futex) = condition
-                && futex.expected != 0
-                && process.read_u32(futex.address) == Ok(0)
+                && let Ok(word) = process.read_u32(futex.address)
+                && word != futex.expected
+                && (word == 0 || word & FUTEX_OWNER_DIED != 0)
             {
                 *condition = Condition::Woken;
             }
@@ -168,19 +171,8 @@ impl Thread {
     }
 }
 
-/// Returns the device, the inode and the offset behind an address in shared memory. They are the
-/// same in every process. See proc_pid_maps(5).
+/// Returns the file and the offset behind an address in shared memory. They are the same in every process.
 fn shared_place(process: Pid, address: u64) -> Option<(String, u64)> {
-    let maps = std::fs::read(format!("/proc/{process}/maps")).ok()?;
-    String::from_utf8_lossy(&maps).lines().find_map(|line| {
-        let [range, access, offset, device, inode] = Vec::from_iter(line.split(' ').take(5))[..]
-        else {
-            return None;
-        };
-        let hex = |digits| u64::from_str_radix(digits, 16).ok();
-        let (start, end) = range.split_once('-')?;
-        let (range, offset) = (hex(start)?..hex(end)?, hex(offset)?);
-        (access.ends_with('s') && range.contains(&address))
-            .then(|| (format!("{device} {inode}"), offset + address - range.start))
-    })
+    let mapping = mappings::shared(process, address..address + 1).pop()?;
+    Some((mapping.identity, mapping.offsets.start))
 }

@@ -1,6 +1,6 @@
 //! The system calls that reach the kernel untouched, and those that the simulated kernel lacks.
 //!
-//! A call that is neither here nor simulated makes the run undecided.
+//! A call that is neither here, [conditional](super::conditional) nor simulated makes the run undecided.
 
 use nix::libc::*;
 
@@ -8,11 +8,11 @@ use nix::libc::*;
 /// blocks, the watchdog reports it.
 #[rustfmt::skip]
 pub(super) const HARMLESS: &[i64] = &[
-    // Memory. A power cut notices a file that was changed through a mapping.
+    // Memory. A crash test traps the calls that map or sync a file.
     SYS_brk, SYS_mmap, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise, SYS_msync, SYS_mincore,
     SYS_mlock, SYS_mlock2, SYS_munlock, SYS_mlockall, SYS_munlockall, SYS_membarrier, SYS_memfd_create,
     // Descriptors.
-    SYS_close, SYS_close_range, SYS_dup, SYS_dup2, SYS_dup3, SYS_fcntl, SYS_flock, SYS_pipe, SYS_pipe2,
+    SYS_close, SYS_close_range, SYS_dup, SYS_dup2, SYS_dup3, SYS_flock, SYS_pipe, SYS_pipe2,
     SYS_tee, SYS_socketpair, SYS_eventfd, SYS_eventfd2, SYS_timerfd_create,
     SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl,
     SYS_inotify_init, SYS_inotify_init1, SYS_inotify_add_watch, SYS_inotify_rm_watch,
@@ -21,20 +21,16 @@ pub(super) const HARMLESS: &[i64] = &[
     SYS_getcwd, SYS_fchdir, SYS_statfs, SYS_fstatfs, SYS_umask, SYS_fchmod, SYS_mknod, SYS_mknodat,
     SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat, SYS_io_setup, SYS_io_destroy,
     // Processes and threads, which the tracer follows.
-    SYS_clone, SYS_clone3, SYS_fork, SYS_vfork, SYS_execve, SYS_execveat, SYS_exit_group,
-    SYS_arch_prctl, SYS_prctl, SYS_seccomp, SYS_personality, SYS_set_tid_address,
-    SYS_set_robust_list, SYS_get_robust_list, SYS_getrlimit, SYS_setrlimit, SYS_prlimit64,
-    // Priorities, which the tracer's scheduler ignores.
-    SYS_getpriority, SYS_setpriority, SYS_ioprio_get, SYS_ioprio_set, SYS_sched_getparam,
-    SYS_sched_setparam, SYS_sched_getscheduler, SYS_sched_setscheduler, SYS_sched_getattr,
-    SYS_sched_setattr, SYS_sched_get_priority_max, SYS_sched_get_priority_min,
+    SYS_fork, SYS_vfork, SYS_execve, SYS_execveat, SYS_exit_group,
+    SYS_arch_prctl, SYS_seccomp, SYS_personality, SYS_set_tid_address, SYS_set_robust_list,
+    SYS_getrlimit, SYS_setrlimit, SYS_sched_get_priority_max, SYS_sched_get_priority_min,
     // Signals.
     SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_rt_sigpending, SYS_sigaltstack,
-    SYS_restart_syscall, SYS_clock_getres,
+    SYS_restart_syscall,
     // The user.
     SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid, SYS_getgroups,
     SYS_setuid, SYS_setgid, SYS_setreuid, SYS_setregid, SYS_setresuid, SYS_setresgid, SYS_setgroups,
-    SYS_setfsuid, SYS_setfsgid, SYS_capget, SYS_capset,
+    SYS_setfsuid, SYS_setfsgid,
 ];
 
 /// The last call of Linux 5.10, which the node seems to run. Later ones do not exist, unless they are
@@ -47,7 +43,7 @@ pub(super) const ABSENT: &[i64] = &[
     SYS_get_mempolicy, SYS_set_mempolicy, SYS_mbind, SYS_move_pages, SYS_migrate_pages,
     SYS_pkey_alloc, SYS_pkey_free, SYS_pkey_mprotect, SYS_userfaultfd, SYS_process_madvise,
     SYS_perf_event_open, SYS_bpf, SYS_add_key, SYS_request_key, SYS_keyctl,
-    SYS_openat2, SYS_name_to_handle_at, IO_PGETEVENTS,
+    SYS_openat2, SYS_clone3, SYS_name_to_handle_at, IO_PGETEVENTS,
 ];
 
 const IO_PGETEVENTS: i64 = 333;

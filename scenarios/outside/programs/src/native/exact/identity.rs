@@ -12,6 +12,7 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use super::calls::{Call, Reply};
+use super::signals::InfoLayout;
 use super::tracer::{ALIAS_MIN, Tracer};
 use crate::Servers;
 
@@ -23,9 +24,6 @@ pub(super) const USER_CALLS: &[i64] = &[SYS_getuid, SYS_geteuid, SYS_getgid, SYS
 
 /// The user and the group `nobody`. Programs look up its name, which nearly every system has.
 pub(super) const NOBODY: u32 = 65_534;
-
-/// The offset of `si_pid` in a `siginfo_t`.
-const SENDER_OFFSET: u64 = 16;
 
 impl Tracer {
     /// Returns the real ID for an alias, or for the negated alias of a group's leader. Any other
@@ -44,6 +42,30 @@ impl Tracer {
     pub(super) fn is_own(&self, id: i32) -> bool {
         let real = Pid::from_raw(self.real_id(id.unsigned_abs().into()) as i32);
         self.child_aliases.contains_key(&real) || self.threads.iter().any(|it| it.id == real)
+    }
+
+    /// Works like [`real_id`](Self::real_id), but finds no process outside the node. Zero stays.
+    pub(super) fn own_real_id(&self, id: u64) -> Result<u64, Errno> {
+        (id as i32 == 0 || self.is_own(id as i32))
+            .then(|| self.real_id(id))
+            .ok_or(Errno::ESRCH)
+    }
+
+    /// Returns the alias for a real ID, or zero for a process outside the node, as a container would.
+    /// A number that is no ID stays as it is.
+    pub(super) fn shown_id(&self, id: i32) -> i32 {
+        let real = Pid::from_raw(id);
+        let of_thread = self.threads.iter().find(|thread| thread.id == real);
+        let alias = (of_thread.map(|thread| &thread.alias)).or(self.child_aliases.get(&real));
+        let other = if (1..ALIAS_MIN).contains(&id) { 0 } else { id };
+        alias.copied().unwrap_or(other)
+    }
+
+    /// Replaces the real ID that the kernel has written at an address, and returns the new one.
+    pub(super) fn show_id_at(&self, process: Pid, address: u64) -> Result<i32, Errno> {
+        let process = self.processes.get(&process).ok_or(Errno::ESRCH)?;
+        let id = self.shown_id(process.read_u32(address)?.cast_signed());
+        process.write(address, &id.to_le_bytes()).map(|()| id)
     }
 
     fn child_alias(&self, id: i64) -> i64 {
@@ -71,6 +93,9 @@ impl Tracer {
     pub(super) fn run_with_real_ids(&mut self, call: &Call) -> Result<i64, Errno> {
         let [first, second, third, fourth, fifth, _] = call.arguments;
         let (real_first, real_second) = (self.real_id(first), self.real_id(second));
+        if NAMING.contains(&call.number) {
+            self.own_real_id(first)?;
+        }
         let result = match call.number {
             SYS_setpgid => self.run_with(call, &[real_first, real_second])?,
             SYS_waitid => self.run_with(call, &[first, real_second])?,
@@ -80,8 +105,7 @@ impl Tracer {
         match call.number {
             SYS_wait4 if result > 0 => process.write(fourth, &no_usage)?,
             SYS_waitid if result == 0 && third != 0 => {
-                let child = self.child_alias(process.read_u32(third + SENDER_OFFSET)?.into());
-                process.write(third + SENDER_OFFSET, &(child as u32).to_le_bytes())?;
+                self.hide_sender(call.process, third, InfoLayout::OF_HANDLERS)?;
                 process.write(fifth, &no_usage)?;
             }
             SYS_pidfd_open => return Ok(result),

@@ -30,6 +30,8 @@ pub(super) struct Inode {
 #[derive(Default)]
 pub(super) struct Inodes {
     known: SortedMap<RealFile, Inode>,
+    /// The files that have lost their last name, and may still be open.
+    removed: SortedMap<RealFile, Inode>,
     count: u64,
 }
 
@@ -53,6 +55,18 @@ impl Inodes {
         self.known.get(&file).copied()
     }
 
+    /// Finds a file that has no name.
+    pub(super) fn get_removed(&self, file: RealFile) -> Option<Inode> {
+        self.removed.get(&file).copied()
+    }
+
+    /// Finds a pipe or a socket, which gets its number when it is first described.
+    pub(super) fn get_special(&mut self, file: RealFile, now: u64) -> Inode {
+        let inode = self.get(file).unwrap_or_else(|| self.create(now));
+        self.known.insert(file, inode);
+        inode
+    }
+
     /// Returns the known files by their paths, which outlast a power cut.
     pub(super) fn by_path(&self, root: &Path) -> SortedMap<PathBuf, Inode> {
         let files = files::list(root).unwrap_or_default().into_iter();
@@ -64,6 +78,7 @@ impl Inodes {
     /// Takes note of the files that the node has at a start. Those in `before` stay as they were.
     pub(super) fn adopt(&mut self, root: &Path, before: &SortedMap<PathBuf, Inode>) {
         self.known.clear();
+        self.removed.clear();
         for (path, metadata) in files::list(root).unwrap_or_default() {
             let inode = before.get(&path).copied();
             let inode = inode.unwrap_or_else(|| self.create(START_DATE.as_nanos()));
@@ -91,7 +106,7 @@ impl Inodes {
             .iter()
             .filter(|file| !named.contains(file))
         {
-            self.known.remove(file);
+            self.removed.extend(self.known.remove_entry(file));
         }
         if let (FileVerb::Create, &[file]) = (target.verb, &named[..]) {
             let inode = self.create(now);
@@ -101,9 +116,14 @@ impl Inodes {
 
     /// Sets the time of the file to which a path leads, if that is one of the node's.
     pub(super) fn touch(&mut self, path: &Path, time: u64) {
-        if let Ok(metadata) = path.metadata()
-            && let Some(inode) = self.known.get_mut(&RealFile::of(&metadata))
-        {
+        let Ok(metadata) = path.metadata() else {
+            return;
+        };
+        let files = match metadata.nlink() {
+            0 => &mut self.removed,
+            _ => &mut self.known,
+        };
+        if let Some(inode) = files.get_mut(&RealFile::of(&metadata)) {
             inode.changed_at = time;
         }
     }

@@ -18,8 +18,17 @@ pub(super) struct Mailbox {
 
 pub(super) enum Letter {
     Input(Input),
-    Output(Output, Vec<Remark>),
+    Output(Finished),
     Quit,
+}
+
+/// The results of a step.
+#[derive(Default)]
+pub(super) struct Finished {
+    pub(super) output: Output,
+    pub(super) remarks: Vec<Remark>,
+    /// The number of times that a thread stopped.
+    pub(super) work: u64,
 }
 
 impl Mailbox {
@@ -39,12 +48,12 @@ impl Mailbox {
         }
     }
 
-    pub(super) fn take_output(&self, timeout: Duration) -> Option<(Output, Vec<Remark>)> {
+    pub(super) fn take_output(&self, timeout: Duration) -> Option<Finished> {
         let letter = self.letter.lock().expect(UNPOISONED);
         let is_absent = |it: &mut Option<Letter>| !matches!(it, Some(Letter::Output(..)));
         let letter = self.changed.wait_timeout_while(letter, timeout, is_absent);
         match (letter.expect(UNPOISONED).0).take_if(|it| matches!(it, Letter::Output(..)))? {
-            Letter::Output(output, remarks) => Some((output, remarks)),
+            Letter::Output(finished) => Some(finished),
             _ => None,
         }
     }

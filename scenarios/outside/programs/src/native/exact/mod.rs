@@ -14,8 +14,8 @@
 //! would block is parked (`waits.rs`), so the kernel never decides when a thread wakes. Computation
 //! takes no virtual time, but each trap and each reading of the clock takes about a microsecond.
 //!
-//! `timers.rs`, `futexes.rs`, `aio.rs`, `shared_memory.rs` and `network/` replace those parts of the kernel,
-//! and `streams.rs` continues calls on sockets and pipes. `identity.rs`, `host.rs`, `machine.rs`,
+//! `clocks.rs`, `timers.rs`, `futexes.rs`, `aio.rs`, `shared_memory.rs` and `network/` replace those parts of the kernel,
+//! and `streams.rs` continues calls on sockets and pipes. `conditional.rs` tells harmless arguments from others. `identity.rs`, `host.rs`, `machine.rs`,
 //! `file_status.rs`, `inodes.rs` and `listing.rs` hide what differs between runs. In a
 //! crash test, `disk.rs` ends a step before each file operation, and `folder/` knows what a power cut may undo.
 //!
@@ -27,6 +27,8 @@
 
 mod aio;
 mod calls;
+mod clocks;
+mod conditional;
 mod disk;
 mod file_calls;
 mod file_status;
@@ -40,6 +42,7 @@ mod launcher;
 mod listing;
 mod machine;
 mod mailbox;
+mod mappings;
 mod naps;
 mod network;
 mod pipes;
@@ -72,7 +75,7 @@ use super::launch::Launch;
 use crate::{Event, Input, Instance, Output, Problem, Remark};
 use disk::Disk;
 pub(super) use launcher::launch;
-use mailbox::{Letter, Mailbox};
+use mailbox::{Finished, Letter, Mailbox};
 use tracer::Tracer;
 use watchdog::{Watchdog, Watched};
 
@@ -84,6 +87,7 @@ pub(super) struct Machine {
 
 struct Exact {
     remarks: Vec<Remark>,
+    work: u64,
     mailbox: Arc<Mailbox>,
     watched: Arc<Watched>,
     processor: CpuSet,
@@ -137,6 +141,7 @@ impl Machine {
         })?;
         Ok(Box::new(Exact {
             remarks,
+            work: 0,
             mailbox,
             watched,
             processor,
@@ -195,17 +200,18 @@ fn trace(command: Command, mailbox: &Mailbox, watched: Arc<Watched>, disk: &mut 
         Ok(mut tracer) => {
             tracer.disk = mem::take(disk);
             for input in iter::once(first).chain(iter::from_fn(|| mailbox.take_input())) {
-                mailbox.put(Letter::Output(
-                    tracer.step(&input),
-                    mem::take(&mut tracer.remarks),
-                ));
+                mailbox.put(Letter::Output(Finished {
+                    output: tracer.step(&input),
+                    remarks: mem::take(&mut tracer.remarks),
+                    work: mem::take(&mut tracer.stop_count),
+                }));
             }
             *disk = mem::take(&mut tracer.disk);
         }
-        Err(reason) => mailbox.put(Letter::Output(
-            Problem::CannotStart(reason).into(),
-            Vec::new(),
-        )),
+        Err(reason) => mailbox.put(Letter::Output(Finished {
+            output: Problem::CannotStart(reason).into(),
+            ..Finished::default()
+        })),
     }
 }
 
@@ -217,6 +223,10 @@ impl Instance for Exact {
     fn take_remarks(&mut self) -> Vec<Remark> {
         mem::take(&mut self.remarks)
     }
+
+    fn work(&self) -> u64 {
+        self.work
+    }
 }
 
 impl Exact {
@@ -225,9 +235,10 @@ impl Exact {
         let mut watchdog = Watchdog::default();
         loop {
             let has_ended = self.thread.as_ref().is_none_or(JoinHandle::is_finished);
-            if let Some((output, remarks)) = self.mailbox.take_output(watchdog::PERIOD) {
-                self.remarks.extend(remarks);
-                return output;
+            if let Some(finished) = self.mailbox.take_output(watchdog::PERIOD) {
+                self.remarks.extend(finished.remarks);
+                self.work = finished.work;
+                return finished.output;
             }
             assert!(!has_ended, "the tracer thread has panicked");
             watchdog.check(&self.watched);

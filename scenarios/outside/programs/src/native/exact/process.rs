@@ -1,7 +1,7 @@
 //! Access to a traced process: its memory, its file descriptors and its copy of the clock.
 
 use std::ffi::OsString;
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{IoSlice, IoSliceMut};
 use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStringExt;
@@ -36,6 +36,8 @@ pub(super) struct Process {
     pub(super) signal_files: SortedSet<i32>,
     /// The child of the node's first process from which it descends, or which it is.
     pub(super) command: Option<Pid>,
+    /// The virtual time for which its threads have run.
+    pub(super) cpu_nanos: u64,
     pid: Pid,
     /// The slower way to its memory, which also reaches pages that are read-only.
     memory: File,
@@ -56,6 +58,7 @@ impl Process {
             has_new_image: false,
             signal_files: SortedSet::new(),
             command: None,
+            cpu_nanos: 0,
             pid,
             memory: open_memory(pid)?,
             pidfd,
@@ -68,6 +71,16 @@ impl Process {
     pub(super) fn file(&self, descriptor: i32) -> Result<OwnedFd, Errno> {
         pidfd_getfd(&self.pidfd, descriptor, PidfdGetfdFlags::empty())
             .map_err(|error| Errno::from_raw(error.raw_os_error()))
+    }
+
+    /// Lists the descriptors whose link in `/proc` is `kind`, such as `socket:[7]`.
+    pub(super) fn descriptors_of(&self, kind: &str) -> Vec<i32> {
+        let entries = fs::read_dir(format!("/proc/{}/fd", self.pid));
+        let matching = |entry: fs::DirEntry| {
+            let descriptor = entry.file_name().to_str()?.parse().ok()?;
+            (entry.path().read_link().ok()?.as_os_str() == kind).then_some(descriptor)
+        };
+        Vec::from_iter(entries.into_iter().flatten().flatten().filter_map(matching))
     }
 
     pub(super) fn read(&self, address: u64, bytes: &mut [u8]) -> Result<(), Errno> {

@@ -56,6 +56,7 @@ impl SharedMemory {
         let mut segments = self.segments.iter();
         match segments.find(|(_, segment)| segment.key == key && key != IPC_PRIVATE) {
             Some(_) if flags & IPC_CREAT != 0 && flags & IPC_EXCL != 0 => Err(Errno::EEXIST),
+            Some((_, segment)) if size > segment.size => Err(Errno::EINVAL),
             Some((id, _)) => Ok(*id),
             None if flags & IPC_CREAT == 0 && key != IPC_PRIVATE => Err(Errno::ENOENT),
             None if size == 0 => Err(Errno::EINVAL),
@@ -107,13 +108,15 @@ impl Tracer {
     }
 
     fn attach_segment(&mut self, call: &Call) -> Result<Reply, Errno> {
-        let [id, address, ..] = call.arguments;
+        let [id, address, options, ..] = call.arguments;
         let segment = self.shared_memory.segments.get_mut(&(id as i32));
         let segment = segment.expect("the caller has found it");
         if std::mem::replace(&mut segment.has_been_attached, true) {
             return self.unsimulated("a second `shmat` of one System V segment");
         }
-        let (size, protection) = (segment.size, (PROT_READ | PROT_WRITE) as u64);
+        let is_read_only = options as i32 & SHM_RDONLY != 0;
+        let writing = if is_read_only { 0 } else { PROT_WRITE };
+        let (size, protection) = (segment.size, (PROT_READ | writing) as u64);
         let fixed = if address == 0 { 0 } else { MAP_FIXED_NOREPLACE };
         let flags = (MAP_SHARED | MAP_ANONYMOUS | fixed) as u64;
         let mapped = self.run_instead(

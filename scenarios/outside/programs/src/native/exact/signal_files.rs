@@ -12,6 +12,7 @@ use nix::errno::Errno;
 use nix::libc::*;
 
 use super::calls::{Call, Reply};
+use super::signals::InfoLayout;
 use super::tracer::Tracer;
 
 pub(super) const SIGNAL_FILE_CALLS: &[i64] = &[SYS_signalfd, SYS_signalfd4];
@@ -22,6 +23,19 @@ impl Tracer {
         if result >= 0 {
             let process = self.processes.get_mut(&call.process).ok_or(Errno::ESRCH)?;
             process.signal_files.insert(result as i32);
+        }
+        Ok(Reply::Return(result))
+    }
+
+    /// Performs a read from such a descriptor, for which a signal is pending.
+    pub(super) fn read_signals(&mut self, call: &Call) -> Result<Reply, Errno> {
+        if call.number != SYS_read {
+            return self.unsimulated("`readv` on a `signalfd`");
+        }
+        let result = self.run_with(call, &[])?;
+        for offset in (0..result.max(0) as u64).step_by(size_of::<signalfd_siginfo>()) {
+            let address = call.arguments[1] + offset;
+            self.hide_sender(call.process, address, InfoLayout::OF_FILES)?;
         }
         Ok(Reply::Return(result))
     }

@@ -28,6 +28,7 @@ impl Tracer {
             return;
         };
         let (process, is_exiting) = (thread.process, thread.is_exiting);
+        self.stop_count += 1;
         self.watched.lock().running = Some(Running {
             thread: id,
             since: self.clock.now,
@@ -106,10 +107,10 @@ impl Tracer {
             }
             self.threads.retain(|it| it.process != id);
             self.release_vfork_parent(id);
+            self.descriptor_owners.remove(&id);
             self.may_have_signals = true;
-        } else {
-            self.wake_joiners();
         }
+        self.wake_survivors();
         if id == self.root {
             self.exit = Some(ExitStatus::from_raw(status.as_raw()));
         }

@@ -51,9 +51,8 @@ impl Tracer {
         if let Some(inode) = socket {
             self.check_transfer(call, inode, is_nonblocking)?;
             let sockets = &mut self.sockets;
-            if let Some(error) =
-                (sockets.socket(inode)).and_then(|it| it.error.take_if(|_| done == 0))
-            {
+            let socket = sockets.socket(inode).filter(|_| done == 0);
+            if let Some(error) = socket.and_then(|it| it.take_error(&file)) {
                 return Err(error);
             }
             deadline =
@@ -266,7 +265,8 @@ pub(super) fn await_stream(
     done: u64,
     deadline: Option<u64>,
 ) -> Reply {
-    park(Condition::Stream([(file, events)], done), deadline)
+    let condition = Condition::Stream([(file, events)], done);
+    park(condition, deadline.map(Into::into))
 }
 
 pub(super) fn is_ready(file: &OwnedFd, events: PollFlags) -> bool {

@@ -18,6 +18,7 @@ use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_gettime, tim
 use seedbed_ordered::SortedMap;
 
 use super::calls::{Call, NANOS_PER_SEC};
+use super::clocks::{ClockKind, Deadline};
 use super::tracer::Tracer;
 
 #[rustfmt::skip]
@@ -41,9 +42,11 @@ pub(super) struct Timers {
 
 struct Timer {
     process: Pid,
-    clock: i32,
+    clock: ClockKind,
     action: Action,
-    due: Option<u64>,
+    due: Option<Deadline>,
+    /// Whether it is to be cancelled if the calendar jumps.
+    minds_jumps: bool,
     interval: u64,
     /// The expirations of which the program has not been told.
     expirations: u64,
@@ -65,8 +68,15 @@ enum Action {
 }
 
 impl Timers {
-    pub(super) fn next_due(&self) -> Option<u64> {
-        self.all.values().filter_map(|it| it.due).min()
+    pub(super) fn deadlines(&self) -> impl Iterator<Item = Deadline> {
+        self.all.values().filter_map(|timer| timer.due)
+    }
+
+    /// Moves the deadlines that are dates. Returns whether the jump should have cancelled a timer.
+    pub(super) fn follow_jump(&mut self, jump: i64) -> bool {
+        let deadlines = self.all.values_mut().filter_map(|timer| timer.due.as_mut());
+        deadlines.for_each(|deadline| deadline.follow_jump(jump));
+        self.all.values().any(|timer| timer.minds_jumps)
     }
 
     /// Deletes the POSIX timers of a process, as `execve` does.
@@ -113,7 +123,7 @@ impl Timers {
         (count > 0).then_some(count)
     }
 
-    fn add(&mut self, process: Pid, clock: i32, action: Action) -> i32 {
+    fn add(&mut self, process: Pid, clock: ClockKind, action: Action) -> i32 {
         self.count += 1;
         self.all.insert(
             self.count,
@@ -122,6 +132,7 @@ impl Timers {
                 clock,
                 action,
                 due: None,
+                minds_jumps: false,
                 interval: 0,
                 expirations: 0,
                 overrun: 0,
@@ -145,7 +156,7 @@ impl Tracer {
             self.clock.now,
             self.timers.all.get_mut(&id).ok_or(Errno::EINVAL)?,
         );
-        let left = timer.due.map_or(0, |it| it.saturating_sub(now).max(1));
+        let left = timer.due.map_or(0, |it| it.at.saturating_sub(now).max(1));
         // The addresses of the new and the old setting, and the unit of their fractions.
         let (new, old, unit_nanos) = match call.number {
             SYS_timer_getoverrun => return Ok(timer.overrun.cast_signed()),
@@ -155,7 +166,7 @@ impl Tracer {
             }
             SYS_alarm => {
                 let nanos = u64::from(first as u32) * NANOS_PER_SEC;
-                (timer.due, timer.interval) = ((nanos > 0).then_some(now + nanos), 0);
+                (timer.due, timer.interval) = ((nanos > 0).then_some((now + nanos).into()), 0);
                 return Ok(left.div_ceil(NANOS_PER_SEC).cast_signed());
             }
             SYS_setitimer => (second, third, 1_000),
@@ -169,17 +180,18 @@ impl Tracer {
             let is_absolute = call.number != SYS_setitimer && second as i32 & TIMER_ABSTIME != 0;
             let (clock, value) = (timer.clock, new.wrapping_add(16));
             // Computation takes no time, so a timer of CPU time never expires.
-            let is_armed = self.deadline(call, value, unit_nanos, None)? != Some(now)
-                && !matches!(
-                    clock,
-                    ..0 | CLOCK_PROCESS_CPUTIME_ID | CLOCK_THREAD_CPUTIME_ID
-                );
+            let is_armed = self.deadline(call, value, unit_nanos, None)? != Some(now.into())
+                && matches!(clock, ClockKind::Monotonic | ClockKind::Calendar);
             let due = self.deadline(call, value, unit_nanos, is_absolute.then_some(clock))?;
             let interval = self
                 .deadline(call, new, unit_nanos, None)?
-                .map_or(0, |it| it - now);
+                .map_or(0, |it| it.at - now);
             let timer = self.timers.all.get_mut(&id).ok_or(Errno::EINVAL)?;
             (timer.due, timer.interval) = (due.filter(|_| is_armed), interval);
+            timer.minds_jumps = call.number == SYS_timerfd_settime
+                && clock == ClockKind::Calendar
+                && is_absolute
+                && second as i32 & TFD_TIMER_CANCEL_ON_SET != 0;
         }
         self.process(call)?
             .write_words(old, setting.as_flattened())
@@ -205,7 +217,8 @@ impl Tracer {
                 value: process.read_word(event)?,
             },
         };
-        let id = self.timers.add(call.process, clock as i32, action);
+        let clock = self.clock_kind(call, clock as i32)?;
+        let id = self.timers.add(call.process, clock, action);
         self.process(call)?
             .write(result, &id.to_le_bytes())
             .map(|()| 0)
@@ -214,9 +227,9 @@ impl Tracer {
     fn interval_timer(&mut self, call: &Call, kind: i32) -> i32 {
         let action = Action::Alarm(kind);
         let clock = if kind == ITIMER_REAL {
-            CLOCK_MONOTONIC
+            ClockKind::Monotonic
         } else {
-            CLOCK_PROCESS_CPUTIME_ID
+            ClockKind::Process(call.process)
         };
         let known = self
             .timers
@@ -248,14 +261,40 @@ impl Tracer {
         let clock = info
             .lines()
             .find_map(|it| it.strip_prefix("clockid: ")?.parse().ok());
-        // An earlier timer with this descriptor has been closed.
-        self.timers
-            .all
-            .retain(|_, it| (it.process, it.action) != (call.process, action));
-        let id = self
-            .timers
-            .add(call.process, clock.ok_or(Errno::EINVAL)?, action);
+        let clock = self.clock_kind(call, clock.ok_or(Errno::EINVAL)?)?;
+        // An earlier timer with this descriptor has been closed, unless it has a copy.
+        let mut all = self.timers.all.iter();
+        let earlier = all.find(|(_, it)| (it.process, it.action) == (call.process, action));
+        if let Some(id) = earlier.map(|(id, _)| *id)
+            && self.timer_file(id).is_none()
+        {
+            self.timers.all.remove(&id);
+        }
+        let id = self.timers.add(call.process, clock, action);
         set_real(&file, id, 0).map(|()| id)
+    }
+
+    /// Returns the file of a `timerfd`, as long as any process has a descriptor for it.
+    fn timer_file(&mut self, id: i32) -> Option<OwnedFd> {
+        let timer = self.timers.all.get_mut(&id)?;
+        let open = |pid: &Pid, descriptor| {
+            let file = self.processes.get(pid)?.file(descriptor).ok();
+            file.filter(|file| number_of(file) == Some(id))
+        };
+        if let Action::Descriptor(descriptor) = timer.action
+            && let Some(file) = open(&timer.process, descriptor)
+        {
+            return Some(file);
+        }
+        for (pid, process) in &self.processes {
+            for descriptor in process.descriptors_of("anon_inode:[timerfd]") {
+                if let Some(file) = open(pid, descriptor) {
+                    (timer.process, timer.action) = (*pid, Action::Descriptor(descriptor));
+                    return Some(file);
+                }
+            }
+        }
+        None
     }
 
     pub(super) fn fire_timers(&mut self) {
@@ -264,11 +303,12 @@ impl Tracer {
             .timers
             .all
             .iter_mut()
-            .find(|(_, it)| it.due.is_some_and(|it| it <= now))
+            .find(|(_, it)| it.due.is_some_and(|it| it.at <= now))
         {
             let due = timer.due.take().expect("it is due");
-            let count = 1 + (now - due).checked_div(timer.interval).unwrap_or(0);
-            timer.due = (timer.interval > 0).then(|| due.saturating_add(count * timer.interval));
+            let count = 1 + (now - due.at).checked_div(timer.interval).unwrap_or(0);
+            let at = due.at.saturating_add(count * timer.interval);
+            timer.due = (timer.interval > 0).then_some(Deadline { at, ..due });
             timer.expirations += count;
             let (process, action) = (timer.process, timer.action);
             if self.expire(id, process, action).is_none() {
@@ -279,17 +319,14 @@ impl Tracer {
 
     /// Tells the program that a timer has expired. Returns nothing if the timer no longer exists.
     fn expire(&mut self, id: i32, pid: Pid, action: Action) -> Option<()> {
-        let process = self.processes.get(&pid)?;
         let number = match action {
-            Action::Descriptor(descriptor) => {
-                let file = process
-                    .file(descriptor)
-                    .ok()
-                    .filter(|it| number_of(it) == Some(id))?;
+            Action::Descriptor(_) => {
+                let file = self.timer_file(id)?;
                 set_real(&file, id, 1).ok()?;
                 let wait = || rustix::event::poll(&mut [PollFd::new(&file, PollFlags::IN)], None);
                 return rustix::io::retry_on_intr(wait).ok().map(drop);
             }
+            _ if !self.processes.contains_key(&pid) => return None,
             Action::Alarm(_) => SIGALRM,
             Action::Signal { number, .. } => number,
             Action::Nothing => return Some(()),

@@ -10,7 +10,7 @@ use nix::sys::ptrace;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use rustix::process::WaitStatus;
-use seedbed_ordered::SortedMap;
+use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_sim::{Seed, Span, Stream};
 
 use super::calls::{Call, Reply};
@@ -71,6 +71,12 @@ pub(super) struct Tracer {
     busy: Option<Busy>,
     /// Whether a signal may have been sent to a parked thread.
     pub(super) may_have_signals: bool,
+    /// The processes to which the kernel may send `SIGIO` at any time.
+    pub(super) descriptor_owners: SortedSet<Pid>,
+    /// The time up to which the running thread has been charged.
+    pub(super) slice_start: u64,
+    /// The number of times that a thread has stopped in this step, which measures its real work.
+    pub(super) stop_count: u64,
     /// Whether a thread other than the running one may stop or end.
     pub(super) has_strays: bool,
     /// Whether the launcher has been replaced by the program.
@@ -111,6 +117,8 @@ pub(super) struct Thread {
     pub(super) alias: i32,
     pub(super) state: State,
     pub(super) naps: Naps,
+    /// The virtual time for which it has run.
+    pub(super) cpu_nanos: u64,
     /// Whether the thread is ending without the rest of its process.
     pub(super) is_exiting: bool,
 }
@@ -175,6 +183,9 @@ impl Tracer {
             spun: Span::ZERO,
             busy: None,
             may_have_signals: false,
+            descriptor_owners: SortedSet::new(),
+            slice_start: 0,
+            stop_count: 0,
             has_strays: false,
             has_launched: false,
             has_written: false,
@@ -216,17 +227,16 @@ impl Tracer {
 
     pub(super) fn step(&mut self, input: &Input) -> Output {
         let at = UPTIME.saturating_add(input.at.as_nanos());
-        self.clock = Clock {
-            now: self.clock.now.max(at),
-            wall_offset: input.wall.as_nanos().wrapping_sub(at),
-        };
+        self.clock.now = self.clock.now.max(at);
+        self.set_calendar(input.wall.as_nanos().wrapping_sub(at));
         self.deliver(input);
         let is_closing = input.event == Event::Close;
         let sleeper = self
             .threads
             .iter()
             .find(|it| {
-                input.event == Event::Wake && it.deadline().is_some_and(|it| it <= self.clock.now)
+                input.event == Event::Wake
+                    && it.deadline().is_some_and(|it| it.at <= self.clock.now)
             })
             .map(|it| it.id);
         let wake_at = if is_closing {
@@ -294,6 +304,7 @@ impl Tracer {
     fn deliver(&mut self, input: &Input) {
         if let Event::Segment(segment) = &input.event {
             self.sockets.receive(segment, self.clock.now);
+            self.signal_resets();
             self.poll_count = 0;
         }
         if let Event::Step(index) = input.event {
@@ -334,8 +345,10 @@ impl Tracer {
         self.round += 1;
         while self.exit.is_none() && self.clock.now < end {
             if let Some((index, wakeup)) = self.pick() {
-                let process = self.threads[index].process;
+                let Thread { id, process, .. } = self.threads[index];
+                self.slice_start = self.clock.now;
                 self.run_slice(index, wakeup, end);
+                self.charge_slice(id, process);
                 self.wake_changed(process);
                 continue;
             }
@@ -346,13 +359,10 @@ impl Tracer {
             // A pipe that held less than a page was not full, so draining it wakes no thread.
             if pipes.drain() < 4096 && !pipes.feed() || pipes.streams.is_over_limit() {
                 (self.poll_count, self.yield_count, self.reading_since) = (0, 0, None);
-                return self
-                    .threads
-                    .iter()
-                    .filter_map(Thread::deadline)
-                    .chain(self.timers.next_due())
-                    .chain(self.sockets.next_due())
-                    .min();
+                let waits = self.threads.iter().filter_map(Thread::deadline);
+                let deadlines = waits.chain(self.timers.deadlines());
+                let steps = deadlines.map(|deadline| deadline.next_step(self.clock.now));
+                return steps.chain(self.sockets.next_due()).min();
             }
             self.input_count += 1;
         }
@@ -364,18 +374,22 @@ impl Tracer {
     /// Lets connections make progress, and returns whether a socket may have become ready.
     fn pump(&mut self) -> bool {
         let out = &mut |segment| self.remarks.push(Remark::Sent(segment));
-        self.sockets.pump(self.clock.now, out)
+        let has_changed = self.sockets.pump(self.clock.now, out);
+        self.signal_resets();
+        has_changed
     }
 
     fn pick(&mut self) -> Option<(usize, Wakeup)> {
         self.collect_strays();
         self.kill_orphans();
         self.fire_timers();
-        if self.may_have_signals {
-            match self.threads.iter().position(|it| self.has_signal(it)) {
-                Some(index) => return Some((index, Wakeup::Signal)),
-                None => self.may_have_signals = false,
-            }
+        let may_have_one = |thread: &Thread| {
+            self.may_have_signals || self.descriptor_owners.contains(&thread.process)
+        };
+        let mut threads = self.threads.iter();
+        match threads.position(|thread| may_have_one(thread) && self.has_signal(thread)) {
+            Some(index) => return Some((index, Wakeup::Signal)),
+            None => self.may_have_signals = false,
         }
         let with_files = self.threads_with_ready_files();
         let wakeup = |(index, thread): (usize, &Thread)| match &thread.state {
@@ -477,6 +491,7 @@ impl Tracer {
             alias: self.next_alias,
             state,
             naps: Naps::default(),
+            cpu_nanos: 0,
             is_exiting: false,
         });
         self.next_alias += 1;

@@ -7,6 +7,7 @@ use seccompiler::sock_filter;
 
 use super::aio::AIO_CALLS;
 use super::calls::{HIDING, REFUSED, SENDING, SIMULATED, UNSIMULATED};
+use super::conditional::{ABOUT_A_PROCESS, CONDITIONAL, ESCAPING_FLAGS};
 use super::file_calls::CHANGING;
 use super::file_status::DESCRIBING;
 use super::harmless::{ABSENT, ATTRIBUTE_CALLS, HARMLESS, LAST_CALL};
@@ -87,6 +88,7 @@ impl Traps {
         .concat();
         if self.has_files {
             calls.extend(CHANGING);
+            calls.push(libc::SYS_msync);
         }
         if self.has_servers {
             calls.extend(MACHINE_CALLS);
@@ -102,8 +104,13 @@ impl Traps {
             CHANGING,
             SEGMENT_CALLS,
             DESCRIBING,
+            CONDITIONAL,
         ]
         .concat();
+        calls.extend(ABOUT_A_PROCESS.map(|(call, _)| call));
+        if self.has_files {
+            calls.push(libc::SYS_mmap);
+        }
         calls.extend(PATH_CALLS.map(|(call, _)| call));
         if self.has_servers {
             calls.push(libc::SYS_sendfile);
@@ -130,7 +137,7 @@ impl Traps {
 
     /// Returns the seccomp filter, in which the first rule for a call applies.
     pub(super) fn filter(self) -> Vec<sock_filter> {
-        use libc::{BPF_JEQ, BPF_JGT, SECCOMP_RET_ALLOW, SECCOMP_RET_TRACE};
+        use libc::{BPF_JEQ, BPF_JGT, BPF_JSET, SECCOMP_RET_ALLOW, SECCOMP_RET_TRACE};
         let mut filter = Filter(vec![
             load(ARCHITECTURE_OFFSET),
             jump(BPF_JEQ, ARCHITECTURE, 1, 0),
@@ -146,20 +153,25 @@ impl Traps {
             wake,
             [error(0), SECCOMP_RET_TRACE],
         );
+        let (trace_if, allow_if) = (
+            [SECCOMP_RET_TRACE, SECCOMP_RET_ALLOW],
+            [SECCOMP_RET_ALLOW, SECCOMP_RET_TRACE],
+        );
+        filter.by_argument(libc::SYS_fcntl, 1, BPF_JGT, libc::F_SETFL, trace_if);
+        filter.by_argument(libc::SYS_clone, 0, BPF_JSET, ESCAPING_FLAGS, trace_if);
+        for (call, index) in ABOUT_A_PROCESS {
+            filter.by_argument(call, index, BPF_JEQ, 0, allow_if);
+        }
+        if self.has_files {
+            filter.by_argument(libc::SYS_mmap, 3, BPF_JSET, libc::MAP_SHARED, trace_if);
+        }
         if self.has_servers {
             // Event loops often look for events without waiting, which the kernel can answer by itself.
-            let actions = [SECCOMP_RET_ALLOW, SECCOMP_RET_TRACE];
-            filter.by_argument(libc::SYS_epoll_pwait, 3, BPF_JEQ, 0, actions);
+            filter.by_argument(libc::SYS_epoll_pwait, 3, BPF_JEQ, 0, allow_if);
         }
         if !self.has_servers && !self.has_files {
             // Most writes of such a node go to its standard output.
-            let actions = [SECCOMP_RET_TRACE, SECCOMP_RET_ALLOW];
-            filter.by_argument(libc::SYS_write, 0, BPF_JGT, libc::STDERR_FILENO, actions);
-        }
-        if self.has_servers && !self.has_files {
-            // Nothing is lost without a crash test, so nobody needs to wait for the real disk.
-            let syncs = [libc::SYS_fsync, libc::SYS_fdatasync, libc::SYS_syncfs];
-            filter.each(&syncs, error(0));
+            filter.by_argument(libc::SYS_write, 0, BPF_JGT, libc::STDERR_FILENO, trace_if);
         }
         filter.each(ABSENT, error(libc::ENOSYS));
         filter.each(ATTRIBUTE_CALLS, error(libc::EOPNOTSUPP));

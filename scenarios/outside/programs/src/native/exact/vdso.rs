@@ -25,7 +25,13 @@ const STRINGS: u64 = VERSIONS + 40;
 const CODE: u64 = STRINGS + NAMES.len() as u64;
 
 /// The rest of `clock_gettime(edi, rsi)`, after the clock's address has been loaded into `rcx`.
-const CLOCK_GETTIME: [&[u8]; 20] = [
+/// It answers only for the clocks 0, 1 and 4 to 7, which are the calendar and the monotonic ones.
+const CLOCK_GETTIME: [&[u8]; 25] = [
+    b"\x83\xFF\x07",             //        cmp edi, 7
+    b"\x77\x39",                 //        ja trap
+    b"\xB0\xF3",                 //        mov al, 0b11110011
+    b"\x0F\xA3\xF8",             //        bt eax, edi
+    b"\x73\x32",                 //        jnc trap
     b"\x48\x8B\x01",             //        mov rax, [rcx]
     b"\x48\x05\x00\x04\x00\x00", //        add rax, TICK
     b"\xF6\xC4\xFC",             //        test ah, 0xFC

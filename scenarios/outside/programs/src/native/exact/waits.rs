@@ -16,7 +16,9 @@ use rustix::fs::FileType;
 
 use super::aio::has_completions;
 use super::calls::{Call, NANOS_PER_SEC, Reply};
+use super::clocks::{ClockKind, Deadline};
 use super::futexes::Futex;
+use super::network::Socket;
 use super::signals::is_pending;
 use super::streams::{await_stream, flags, is_nonblocking, read_pieces, waits_for_more};
 use super::tracer::{State, Thread, Tracer};
@@ -29,8 +31,8 @@ const DESCRIPTORS_MAX: u64 = 1024;
 
 pub(super) struct Wait {
     pub(super) condition: Condition,
-    /// The virtual time at which the call times out.
-    deadline: Option<u64>,
+    /// The moment at which the call times out.
+    pub(super) deadline: Option<Deadline>,
     /// The signals that would make one of its files ready.
     pub(super) signals: u64,
 }
@@ -110,12 +112,15 @@ impl Tracer {
         let deadline = options.map(|it| it.deadline(SO_RCVTIMEO, self.clock.now));
         let socket = sockets.and_then(|it| it.socket(stat.st_ino));
         // The bytes that arrived before an error are read first.
-        let is_drained = |_: &mut Errno| done == 0 && rustix::io::ioctl_fionread(&file) == Ok(0);
-        if let Some(error) = socket.and_then(|it| it.error.take_if(is_drained)) {
+        let is_drained = |_: &&mut Socket| done == 0 && rustix::io::ioctl_fionread(&file) == Ok(0);
+        if let Some(error) = socket
+            .filter(is_drained)
+            .and_then(|it| it.take_error(&file))
+        {
             return Err(error);
         }
         if is_pending(call.thread, self.signals_of_files(call)) {
-            return Ok(Reply::Allow);
+            return self.read_signals(call);
         }
         let mut files = vec![(file, PollFlags::IN)];
         if is_any_ready(&files) {
@@ -159,7 +164,7 @@ impl Tracer {
         let [first, second, third, fourth, fifth, _] = call.arguments;
         let millis = |count: u64| {
             let count = u64::try_from(count as i32).ok()?;
-            Some(self.clock.now + count * 1_000_000)
+            Some((self.clock.now + count * 1_000_000).into())
         };
         let child = |id: u64| {
             let id = self.real_id(id) as i32;
@@ -174,10 +179,14 @@ impl Tracer {
             SYS_pselect6 => self.deadline(call, fifth, 1, None)?,
             SYS_nanosleep => self.deadline(call, first, 1, None)?,
             SYS_clock_nanosleep => {
+                let clock = self.clock_kind(call, first as i32)?;
+                if !matches!(clock, ClockKind::Monotonic | ClockKind::Calendar) {
+                    return self.unsimulated("a sleep on a clock of CPU time");
+                }
                 let is_absolute = second as i32 & TIMER_ABSTIME != 0;
-                self.deadline(call, third, 1, is_absolute.then_some(first as i32))?
+                self.deadline(call, third, 1, is_absolute.then_some(clock))?
             }
-            SYS_sched_yield => Some(self.clock.now),
+            SYS_sched_yield => Some(self.clock.now.into()),
             _ => None,
         };
         let condition = match call.number {
@@ -205,49 +214,43 @@ impl Tracer {
             SYS_wait4 | SYS_waitid => {
                 return self.run_with_real_ids(call).map(Reply::Return);
             }
-            _ if is_pending(call.thread, self.signals_of_files(call)) => return Ok(Reply::Allow),
+            _ if is_pending(call.thread, self.signals_of_files(call)) => {
+                return self.finish_poll(call, deadline);
+            }
             _ => match self.polled_files(call) {
                 Ok(files) if !is_any_ready(&files) => Condition::Files(files),
                 // If an argument is invalid, the kernel says so without waiting.
-                _ => return Ok(Reply::Allow),
+                _ => return self.finish_poll(call, deadline),
             },
         };
+        // A signal that was blocked until now may be pending already.
+        self.may_have_signals |= self.temporary_mask(call).is_some();
         if call.number == SYS_sched_yield {
             self.charge_yield();
-        } else if deadline.is_some_and(|it| it <= self.clock.now) {
+        } else if deadline.is_some_and(|it| it.at <= self.clock.now) {
             self.charge_poll();
         }
         Ok(park(condition, deadline))
     }
 
-    /// Reads seconds and a fraction of a second, as a time on `clock` or else as a duration.
-    pub(super) fn deadline(
-        &self,
-        call: &Call,
-        address: u64,
-        unit_nanos: u64,
-        clock: Option<i32>,
-    ) -> Result<Option<u64>, Errno> {
-        if address == 0 {
-            return Ok(None);
+    /// Lets the kernel run a call that tests files, and will not wait. Some of those calls also return
+    /// the time that is left, which the kernel would measure in real time.
+    fn finish_poll(&mut self, call: &Call, deadline: Option<Deadline>) -> Result<Reply, Errno> {
+        if deadline.is_none() || timeout_argument(call).is_none() {
+            return Ok(Reply::Allow);
         }
-        let mut bytes = [0; 16];
-        self.process(call)?.read(address, &mut bytes)?;
-        let both = i128::from_le_bytes(bytes);
-        let (seconds, fraction) = (both as i64, (both >> 64) as i64);
-        if seconds < 0 || fraction < 0 {
-            return Err(Errno::EINVAL);
-        }
-        let origin = match clock {
-            Some(clock) => -i128::from(self.clock_offset(clock).cast_signed()),
-            None => self.clock.now.into(),
+        let result = self.run_with(call, &[])?;
+        self.return_time_left(call, deadline)?;
+        Ok(Reply::Return(result))
+    }
+
+    fn return_time_left(&self, call: &Call, deadline: Option<Deadline>) -> Result<(), Errno> {
+        let Some(((address, unit_nanos), deadline)) = timeout_argument(call).zip(deadline) else {
+            return Ok(());
         };
-        let time = i128::from(seconds) * i128::from(NANOS_PER_SEC)
-            + i128::from(fraction) * i128::from(unit_nanos);
-        // A deadline beyond the range of the clock never arrives.
-        Ok(i64::try_from((origin + time).max(0))
-            .ok()
-            .map(i64::cast_unsigned))
+        let left = deadline.at.saturating_sub(self.clock.now);
+        let words = [left / NANOS_PER_SEC, left % NANOS_PER_SEC / unit_nanos];
+        self.process(call)?.write_words(address, &words)
     }
 
     /// Returns the files of a call from the `epoll`, `poll` or `select` family.
@@ -296,12 +299,11 @@ impl Tracer {
         let sleep = wait
             .deadline
             .filter(|_| matches!(wait.condition, Condition::Sleep))
-            .and_then(|it| it.checked_sub(now));
-        wait.deadline = thread
-            .naps
-            .stretch(sleep, may_be_monitor)
-            .map(|it| now + it)
-            .or(wait.deadline);
+            .and_then(|it| it.at.checked_sub(now));
+        let stretched = thread.naps.stretch(sleep, may_be_monitor);
+        if let Some((deadline, nanos)) = wait.deadline.as_mut().zip(stretched) {
+            deadline.at = now + nanos;
+        }
         thread.state = State::Parked(call, wait);
     }
 
@@ -359,14 +361,24 @@ impl Tracer {
                 (self.threads.iter()).all(|it| it.process != call.process || it.id == call.thread)
             }
         };
-        let is_due = wait.deadline.is_some_and(|it| it <= self.clock.now);
+        let is_due = wait.deadline.is_some_and(|it| it.at <= self.clock.now);
         (is_ready.then_some(Wakeup::Ready)).or(is_due.then_some(Wakeup::Timeout))
     }
 
     /// Continues a parked call.
     pub(super) fn resume(&mut self, call: &Call, wait: &Wait, wakeup: Wakeup) -> Reply {
         match &wait.condition {
-            _ if is_pending(call.thread, wait.signals) => Reply::Allow,
+            _ if is_pending(call.thread, wait.signals) => match call.number {
+                SYS_read | SYS_readv => self.read_signals(call).into(),
+                _ => self.finish_poll(call, wait.deadline).into(),
+            },
+            // Only the kernel can run a handler under the call's own mask.
+            Condition::Files(_)
+                if wakeup == Wakeup::Ready && call.number != SYS_read
+                    || wakeup == Wakeup::Signal && self.temporary_mask(call).is_some() =>
+            {
+                self.finish_poll(call, wait.deadline).into()
+            }
             Condition::Stream([(file, events)], done) => {
                 let reason = (wakeup, wait.deadline.is_some());
                 self.continue_stream(call, (file, *events, *done), reason)
@@ -381,18 +393,17 @@ impl Tracer {
 
     /// Returns the result of a parked call, or nothing if the kernel is to run it.
     fn end_wait(&mut self, call: &Call, wait: &Wait, wakeup: Wakeup) -> Option<i64> {
-        let (process, [first, second, third, fourth, fifth, _]) =
+        let (process, [first, second, third, fourth, ..]) =
             (self.process(call).ok()?, call.arguments);
-        let left = wait.deadline.unwrap_or(0).saturating_sub(self.clock.now);
-        let left = [left / NANOS_PER_SEC, left % NANOS_PER_SEC];
+        // A sleep returns the time that is left only if it is interrupted.
+        if wakeup == Wakeup::Signal || !matches!(wait.condition, Condition::Sleep) {
+            let _ = self.return_time_left(call, wait.deadline);
+        }
         let _ = match (call.number, wakeup) {
-            (SYS_nanosleep, Wakeup::Signal) => process.write_words(second, &left),
-            (SYS_clock_nanosleep, Wakeup::Signal) => process.write_words(fourth, &left),
             (SYS_select | SYS_pselect6, Wakeup::Timeout) => {
                 let empty = vec![0; select_count(call).div_ceil(8)];
                 let mut sets = [second, third, fourth].into_iter();
-                (sets.try_for_each(|it| process.write(it, &empty)))
-                    .and(process.write_words(fifth, &left))
+                sets.try_for_each(|it| process.write(it, &empty))
             }
             (SYS_poll | SYS_ppoll, Wakeup::Timeout) => (0..second.min(DESCRIPTORS_MAX))
                 .try_for_each(|index| process.write(first.wrapping_add(8 * index + 6), &[0; 2])),
@@ -419,7 +430,7 @@ impl Tracer {
 }
 
 impl Thread {
-    pub(super) fn deadline(&self) -> Option<u64> {
+    pub(super) fn deadline(&self) -> Option<Deadline> {
         match &self.state {
             State::Parked(_, wait) => wait.deadline,
             _ => None,
@@ -427,12 +438,25 @@ impl Thread {
     }
 }
 
-pub(super) fn park(condition: Condition, deadline: Option<u64>) -> Reply {
+pub(super) fn park(condition: Condition, deadline: Option<Deadline>) -> Reply {
     Reply::Park(Wait {
         condition,
         deadline,
         signals: 0,
     })
+}
+
+/// Returns the address at which a call returns the time that is left, and the unit of its fraction.
+fn timeout_argument(call: &Call) -> Option<(u64, u64)> {
+    let (index, unit_nanos) = match call.number {
+        SYS_nanosleep => (1, 1),
+        SYS_ppoll => (2, 1),
+        SYS_clock_nanosleep if call.arguments[1] as i32 & TIMER_ABSTIME == 0 => (3, 1),
+        SYS_pselect6 => (4, 1),
+        SYS_select => (4, 1_000),
+        _ => return None,
+    };
+    Some((call.arguments[index], unit_nanos))
 }
 
 /// Returns the number of descriptors in each set of a `select` call.

@@ -2,16 +2,17 @@
 
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::sync::atomic::AtomicU32;
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
 use rustix::net::{RecvFlags, recv};
+use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use super::{etcd, postgresql, redis, templates};
-use crate::{Adapter, AdapterKind, Network, Servers};
+use crate::inspection::{Finding, Question};
+use crate::{Adapter, AdapterKind, Network, Servers, Subject};
 
 /// The most times that a request follows a server's directions to another.
 pub(super) const REDIRECTS_MAX: usize = 4;
@@ -68,11 +69,26 @@ pub(super) struct Client<'a> {
     pub(super) adapter: &'a Adapter,
     /// The adapter's port on its own node.
     pub(super) server: SocketAddr,
-    pub(super) network: Network,
-    /// The index of the node that is most likely PostgreSQL's primary.
-    pub(super) primary: AtomicU32,
+    network: Network,
     timeout: Duration,
-    idle: Mutex<Vec<(SocketAddr, Connection)>>,
+    idle: Mutex<Vec<(Peer, Connection)>>,
+}
+
+/// The other end of a connection.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Peer {
+    pub(super) address: SocketAddr,
+    /// Whether the server must prove to each new connection that it takes writes.
+    pub(super) is_primary: bool,
+}
+
+impl From<SocketAddr> for Peer {
+    fn from(address: SocketAddr) -> Self {
+        Self {
+            address,
+            is_primary: false,
+        }
+    }
 }
 
 /// Answers requests until standard input ends. Each has its own thread, so that none waits for another.
@@ -81,13 +97,16 @@ pub(super) fn serve(servers: &Servers, network: Network) {
         adapter: &servers.adapter,
         server: (Network::address(network.index), servers.adapter.port).into(),
         network,
-        primary: AtomicU32::new(0),
         timeout: Duration::from_millis(servers.timeout_millis.max(1)),
         idle: Mutex::default(),
     };
     thread::scope(|scope| {
         for line in io::stdin().lock().lines().map_while(Result::ok) {
             let message: Json = serde_json::from_str(&line).expect("Seedbed wrote it");
+            if let Ok(question) = Question::deserialize(&message) {
+                scope.spawn(move || client.inspect(&question.inspect));
+                continue;
+            }
             scope.spawn(move || {
                 let mut body = client.reply_to(&message["body"]);
                 body["in_reply_to"] = message["body"]["msg_id"].clone();
@@ -131,7 +150,7 @@ impl Client<'_> {
         };
         let answer = match self.adapter.kind {
             AdapterKind::Redis => redis::perform(self, request),
-            AdapterKind::Etcd => etcd::perform(self, request),
+            AdapterKind::Etcd => etcd::perform(self, request, self.adapter.serializable),
             AdapterKind::Postgresql => postgresql::perform(self, request),
             _ => templates::perform(self, request),
         };
@@ -145,6 +164,73 @@ impl Client<'_> {
         }
     }
 
+    /// Asks the node's own server for its role and its values, and writes each as a line.
+    fn inspect(&self, subjects: &[Subject]) {
+        let tell = |finding: Finding| {
+            let line = serde_json::to_string(&finding).expect("it is JSON") + "\n";
+            let _ = io::stdout().write_all(line.as_bytes());
+        };
+        let role = match self.adapter.kind {
+            AdapterKind::Redis => redis::role(self),
+            AdapterKind::Etcd => etcd::role(self),
+            AdapterKind::Postgresql => postgresql::role(self),
+            _ => templates::role(self),
+        };
+        role.into_iter().for_each(|role| tell(Finding::Role(role)));
+        let values = subjects
+            .iter()
+            .map(|subject| match self.read_locally(*subject) {
+                Ok(value) => Some(value),
+                Err(Failure::Absent) => Some(Json::Null),
+                Err(_) => None,
+            });
+        tell(Finding::Values(values.collect()));
+    }
+
+    fn read_locally(&self, subject: Subject) -> Answer {
+        let request = match subject {
+            Subject::Register(key) => Request::Read { key },
+            Subject::Set => Request::ReadSet,
+            Subject::List(key) => return postgresql::read_list_locally(self, key),
+        };
+        match self.adapter.kind {
+            AdapterKind::Redis => redis::read_locally(self, request),
+            AdapterKind::Etcd => etcd::perform(self, request, true),
+            AdapterKind::Postgresql => postgresql::read(self, request, true),
+            _ => templates::read_locally(self, request),
+        }
+    }
+
+    /// Lists the adapter's port on every node.
+    pub(super) fn servers(&self) -> impl Iterator<Item = SocketAddr> {
+        (0..self.network.count).map(|node| (Network::address(node), self.adapter.port).into())
+    }
+
+    /// Asks the node's own server and then the others, until one is reached that does not refuse.
+    pub(super) fn ask_in_turn<T>(
+        &self,
+        ask: impl Fn(SocketAddr) -> Result<T, Failure>,
+        is_refusal: impl Fn(&T) -> bool,
+    ) -> Result<T, Failure> {
+        let others = self.servers().filter(|server| *server != self.server);
+        for server in [self.server].into_iter().chain(others) {
+            match ask(server) {
+                Ok(answer) if is_refusal(&answer) => {}
+                Err(Failure::Refused(_)) => {}
+                result => return result,
+            }
+        }
+        Err(Failure::Refused("no server takes the request".to_owned()))
+    }
+
+    /// Returns the primary to which a connection was last used, if that is still open.
+    pub(super) fn known_primary(&self) -> Option<SocketAddr> {
+        let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = idle.iter().filter(|(_, connection)| is_open(connection));
+        open.rfind(|(peer, _)| peer.is_primary)
+            .map(|(peer, _)| peer.address)
+    }
+
     /// Sends bytes, and reads the answer with `read`. It never sends them twice.
     pub(super) fn exchange<T>(
         &self,
@@ -152,45 +238,41 @@ impl Client<'_> {
         bytes: &[u8],
         read: impl FnOnce(&mut Connection) -> io::Result<T>,
     ) -> Result<T, Failure> {
-        self.exchange_after(|_| Ok(()), server, bytes, read)
+        self.exchange_after(|_| Ok(()), server.into(), bytes, read)
     }
 
     /// Works like [`exchange`](Self::exchange), and first lets `greet` prepare a new connection.
     pub(super) fn exchange_after<T>(
         &self,
         greet: impl FnOnce(&mut Connection) -> io::Result<()>,
-        server: SocketAddr,
+        peer: Peer,
         bytes: &[u8],
         read: impl FnOnce(&mut Connection) -> io::Result<T>,
     ) -> Result<T, Failure> {
+        let server = peer.address;
         let connect = || {
             let mut connection = self.connect(server)?;
             greet(&mut connection).map(|()| connection)
         };
-        let connection = self.idle_connection(server).map_or_else(connect, Ok);
+        let connection = self.idle_connection(peer).map_or_else(connect, Ok);
         let mut connection = connection
             .map_err(|it| Failure::Refused(format!("cannot connect to {server}: {it}")))?;
         connection.get_mut().write_all(bytes)?;
         let answer = read(&mut connection)?;
         if connection.buffer().is_empty() {
             let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-            idle.push((server, connection));
+            idle.push((peer, connection));
         }
         Ok(answer)
     }
 
     /// Returns a connection that the server has not closed, as far as is known.
-    fn idle_connection(&self, server: SocketAddr) -> Option<Connection> {
+    fn idle_connection(&self, peer: Peer) -> Option<Connection> {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         loop {
-            let index = idle.iter().rposition(|it| it.0 == server)?;
+            let index = idle.iter().rposition(|(other, _)| *other == peer)?;
             let (_, connection) = idle.remove(index);
-            let peeked = recv(
-                connection.get_ref(),
-                &mut [0],
-                RecvFlags::PEEK | RecvFlags::DONTWAIT,
-            );
-            if peeked == Err(rustix::io::Errno::AGAIN) {
+            if is_open(&connection) {
                 return Some(connection);
             }
         }
@@ -201,6 +283,11 @@ impl Client<'_> {
         stream.set_read_timeout(Some(self.timeout))?;
         Ok(BufReader::new(stream))
     }
+}
+
+fn is_open(idle: &Connection) -> bool {
+    let flags = RecvFlags::PEEK | RecvFlags::DONTWAIT;
+    recv(idle.get_ref(), &mut [0], flags) == Err(rustix::io::Errno::AGAIN)
 }
 
 /// Reads a value that a server has returned as text. Clients write only integers, so the checks

@@ -1,7 +1,9 @@
 //! A client for HTTP/1.1 that never repeats a request, as general libraries may after an error.
 
 use std::io::{self, Read};
-use std::net::SocketAddr;
+use std::net::{SocketAddr, ToSocketAddrs};
+
+use oxiri::Iri;
 
 use super::adapter::{Client, Connection, Failure, REDIRECTS_MAX, invalid, read_bytes, read_line};
 
@@ -13,15 +15,16 @@ pub(super) struct Response {
     location: Option<String>,
 }
 
-/// Sends a request to the node's server. `line` has its method and its path.
+/// Sends a request to a server. `line` has its method and its path.
 pub(super) fn send(
     client: &Client<'_>,
+    mut server: SocketAddr,
     line: &str,
     body: &str,
     is_read: bool,
 ) -> Result<Response, Failure> {
     let (method, path) = line.split_once(' ').expect("the file was checked");
-    let (mut server, mut path) = (client.server, path.to_owned());
+    let mut path = path.to_owned();
     let content_type = match body.trim_start().chars().next() {
         Some('{' | '[') => "application/json",
         _ if body.contains('=') => "application/x-www-form-urlencoded",
@@ -46,8 +49,8 @@ pub(super) fn send(
             _ => false,
         };
         let is_moved = may_repeat && redirects < REDIRECTS_MAX;
-        match (response.location.as_deref()).and_then(|it| target(it, server).filter(|_| is_moved))
-        {
+        let location = response.location.as_deref().filter(|_| is_moved);
+        match location.and_then(|location| target(location, server, &path)) {
             Some(next) => (server, path) = next,
             None => return Ok(response),
         }
@@ -55,14 +58,16 @@ pub(super) fn send(
     unreachable!("redirects are limited")
 }
 
-/// Returns the server and the path of a `Location`.
-fn target(location: &str, current: SocketAddr) -> Option<(SocketAddr, String)> {
-    let whole = location.strip_prefix("http:").unwrap_or(location);
-    let Some(rest) = whole.strip_prefix("//") else {
-        return (location.starts_with('/')).then(|| (current, location.to_owned()));
-    };
-    let (server, path) = rest.split_once('/').unwrap_or((rest, ""));
-    Some((server.parse().ok()?, format!("/{path}")))
+/// Returns the server and the path of a `Location`, which may be relative to those of the request.
+fn target(location: &str, server: SocketAddr, path: &str) -> Option<(SocketAddr, String)> {
+    let base = Iri::parse_unchecked(format!("http://{server}{path}"));
+    let next = Some(base.resolve_unchecked(location)).filter(|next| next.scheme() == "http")?;
+    let host = next.authority()?;
+    let port = if host.contains(':') { "" } else { ":80" };
+    let server = format!("{host}{port}").to_socket_addrs().ok()?.next()?;
+    let query = next.query().map(|query| format!("?{query}"));
+    let path = next.path().strip_prefix('/').unwrap_or(next.path());
+    Some((server, format!("/{path}{}", query.unwrap_or_default())))
 }
 
 fn read_response(connection: &mut Connection) -> io::Result<Response> {

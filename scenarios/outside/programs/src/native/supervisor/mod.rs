@@ -12,29 +12,26 @@ mod adapter;
 mod etcd;
 mod http;
 mod postgresql;
+mod processes;
 mod redis;
 mod templates;
 
 use std::ffi::OsString;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, PipeReader, Read, Write};
-use std::net::{Ipv4Addr, TcpStream};
+use std::io::{self, BufReader, Read, Write};
+use std::net::TcpListener;
 use std::os::fd::{IntoRawFd, OwnedFd};
 use std::os::unix::net::UnixStream;
-use std::process::{self, Child, Command, ExitStatus, Stdio};
-use std::sync::mpsc::{self, Receiver, Sender};
+use std::process::{self, Command};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use super::cluster::{Plan, STEP_DESCRIPTOR};
 use super::describe_exit;
-use crate::{AdapterKind, Network, ServerProcess, Servers, Sign};
+use crate::{AdapterKind, Network, Servers};
 
-/// The time between two attempts to connect to a server that is starting.
-const READY_POLL: Duration = Duration::from_millis(20);
-
-/// The time between two attempts of a command that is repeated until it succeeds.
-const RETRY_AFTER: Duration = Duration::from_millis(100);
+/// The port at which a node listens once it is ready, if others wait for that.
+const READY_PORT: u16 = u16::MAX;
 
 pub(super) fn run(mut arguments: impl Iterator<Item = OsString>) -> ! {
     let plan = serde_json::from_slice(arguments.next().unwrap_or_default().as_encoded_bytes());
@@ -67,7 +64,7 @@ fn supervise(plan: &'static Plan) -> Result<(), String> {
         .skip(1);
     if deadline.is_none() && before_last.any(|process| process.ready.is_some()) {
         // A restarted server may wait for its peers during a partition. The adapter must not.
-        thread::spawn(|| start_in_order(plan, None).unwrap_or_else(|reason| fail(&reason, 1)));
+        thread::spawn(move || start_in_order(plan, None).unwrap_or_else(|reason| fail(&reason, 1)));
     } else {
         start_in_order(plan, deadline)?;
     }
@@ -79,6 +76,10 @@ fn supervise(plan: &'static Plan) -> Result<(), String> {
         let synced = File::open(".").and_then(|it| Ok(rustix::fs::syncfs(it)?));
         synced.map_err(|it| format!("cannot sync the node's folder: {it}"))?;
     }
+    let address = (Network::address(plan.network.index), READY_PORT);
+    let listener = servers.is_awaited.then(|| TcpListener::bind(address));
+    let _listener = (listener.transpose())
+        .map_err(|it| format!("cannot listen at the port {READY_PORT}: {it}"))?;
     if servers.adapter.kind != AdapterKind::Program {
         adapter::serve(servers, plan.network);
         return Ok(());
@@ -91,8 +92,8 @@ fn supervise(plan: &'static Plan) -> Result<(), String> {
 }
 
 /// Starts each process once the one before it is ready. Only a node's first start has a `deadline`,
-/// runs the processes that prepare it, and waits for the last one too.
-fn start_in_order(plan: &Plan, deadline: Option<Instant>) -> Result<(), String> {
+/// runs the processes that prepare it, waits for other nodes, and waits for the last process too.
+fn start_in_order(plan: &'static Plan, deadline: Option<Instant>) -> Result<(), String> {
     let address = Network::address(plan.network.index);
     let processes = plan.servers.processes.iter();
     let processes = Vec::from_iter(processes.take_while(|process| !process.is_step));
@@ -100,14 +101,22 @@ fn start_in_order(plan: &Plan, deadline: Option<Instant>) -> Result<(), String> 
         if process.once && deadline.is_none() {
             continue;
         }
+        for (name, index) in process.after.iter().filter(|_| deadline.is_some()) {
+            if !processes::await_port((Network::address(*index), READY_PORT).into(), deadline) {
+                let program = &process.words[0];
+                return Err(format!(
+                    "`{program}` has not started, because {name} is not ready"
+                ));
+            }
+        }
         let prefix = match processes.len() {
             1 => String::new(),
             _ => format!("[{number}] "),
         };
         let command = command(plan, words, Some(&plan.environment));
-        let signal = start(process, command, prefix)?;
+        let signal = processes::start(process, command, prefix)?;
         if deadline.is_some() || number < processes.len() {
-            await_ready(process, &signal, address, deadline)?;
+            processes::await_ready(process, &signal, address, deadline)?;
         }
     }
     Ok(())
@@ -121,10 +130,8 @@ fn await_steps(plan: &'static Plan) -> io::Result<()> {
     let run = move |index: u8| {
         let process = &plan.servers.processes[usize::from(index)];
         let words = &plan.commands[usize::from(index)];
-        let mut command = command(plan, words, Some(&plan.environment));
-        let running = spawn(process, &mut command).unwrap_or_else(|reason| fail(&reason, 1));
-        let status = watch(process, running, "[step] ", &mpsc::channel().0);
-        let _ = { socket }.write_all(&[index, status.success().into()]);
+        let command = command(plan, words, Some(&plan.environment));
+        let _ = { socket }.write_all(&[index, processes::run_step(process, command).into()]);
     };
     thread::spawn(move || {
         for index in BufReader::new(socket).bytes().map_while(Result::ok) {
@@ -156,98 +163,4 @@ fn command(plan: &Plan, words: &[String], environment: Option<&[(String, String)
     command.env("SEEDBED_ADDRESS", &addresses[plan.network.index as usize]);
     command.env("SEEDBED_ADDRESSES", addresses.join(","));
     command
-}
-
-/// Starts a process. The result gets a message when the process has written the text that makes it
-/// ready, or when one that runs once has succeeded. Any other end of the process ends the node.
-fn start(it: &ServerProcess, mut command: Command, prefix: String) -> Result<Receiver<()>, String> {
-    let mut running = spawn(it, &mut command)?;
-    let (it, (ready, receiver)) = (it.clone(), mpsc::channel());
-    thread::spawn(move || {
-        let mut status = watch(&it, running, &prefix, &ready);
-        while it.retry && !status.success() {
-            thread::sleep(RETRY_AFTER);
-            running = spawn(&it, &mut command).unwrap_or_else(|reason| fail(&reason, 1));
-            status = watch(&it, running, &prefix, &ready);
-        }
-        if !(it.once && status.success()) {
-            let reason = format!("{prefix}`{}` {}", it.words[0], describe_exit(status));
-            fail(&reason, status.code().unwrap_or(1));
-        }
-        let _ = ready.send(());
-    });
-    Ok(receiver)
-}
-
-/// Returns a new process, and the pipe that carries its output.
-fn spawn(it: &ServerProcess, command: &mut Command) -> Result<(Child, PipeReader), String> {
-    let mut spawn = || {
-        let (output, writer) = io::pipe()?;
-        command.stdin(Stdio::null());
-        if !it.input.is_empty() {
-            let (input, mut feed) = io::pipe()?;
-            // The text is short enough for the pipe to hold it.
-            feed.write_all(it.input.as_bytes())?;
-            command.stdin(input);
-        }
-        let child = command.stdout(writer.try_clone()?).stderr(writer).spawn();
-        // The output ends only if the command keeps no copy of the pipe.
-        command.stdout(Stdio::null()).stderr(Stdio::null());
-        io::Result::Ok((child?, output))
-    };
-    spawn().map_err(|why| format!("cannot start `{}`: {why}", it.words[0]))
-}
-
-/// Copies a process's output to the log, until the process ends.
-fn watch(
-    it: &ServerProcess,
-    (mut child, output): (Child, PipeReader),
-    prefix: &str,
-    ready: &Sender<()>,
-) -> ExitStatus {
-    let mut awaited = match &it.ready {
-        Some(Sign::Text(text)) => Some(text.as_bytes()),
-        _ => None,
-    };
-    for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
-        log(&[prefix.as_bytes(), &line, b"\n"].concat());
-        if awaited
-            .take_if(|it| memchr::memmem::find(&line, it).is_some())
-            .is_some()
-        {
-            let _ = ready.send(());
-        }
-    }
-    child.wait().expect("it is a child")
-}
-
-fn await_ready(
-    it: &ServerProcess,
-    signal: &Receiver<()>,
-    address: Ipv4Addr,
-    deadline: Option<Instant>,
-) -> Result<(), String> {
-    let left = || {
-        deadline.map_or(Duration::MAX, |it| {
-            it.saturating_duration_since(Instant::now())
-        })
-    };
-    let lack = match &it.ready {
-        _ if it.once => (signal.recv_timeout(left()).err()).map(|_| "has not exited".to_owned()),
-        Some(Sign::Text(text)) => {
-            (signal.recv_timeout(left()).err()).map(|_| format!("has not written \"{text}\""))
-        }
-        Some(Sign::Number(port)) => loop {
-            if TcpStream::connect((address, *port)).is_ok() {
-                break None;
-            } else if left().is_zero() {
-                break Some(format!("does not listen at {address}:{port}"));
-            }
-            thread::sleep(READY_POLL);
-        },
-        None => None,
-    };
-    lack.map_or(Ok(()), |lack| {
-        Err(format!("`{}` is not ready: it {lack}", it.words[0]))
-    })
 }

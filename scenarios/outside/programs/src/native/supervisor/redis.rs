@@ -6,17 +6,21 @@ use std::net::SocketAddr;
 use serde_json::Value as Json;
 
 use super::adapter::{
-    Answer, Client, Connection, Failure, REDIRECTS_MAX, Request, invalid, read_bytes, read_line,
-    unexpected, value,
+    Answer, Client, Connection, Failure, Peer, REDIRECTS_MAX, Request, invalid, read_bytes,
+    read_line, unexpected, value,
 };
+use crate::ServerRole;
 
 const SET: &str = "set";
+
+const ROLE: &[u8] = b"ROLE\r\n";
 
 const CAS: &str = "local old = redis.call('GET', KEYS[1]) \
     if old == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end return old";
 
 /// The errors with which Redis rejects a command before it has any effect.
-const REFUSALS: [&str; 6] = [
+const REFUSALS: [&str; 7] = [
+    "ERR unknown command",
     "READONLY",
     "LOADING",
     "NOREPLICAS",
@@ -41,8 +45,54 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
         Some(name) => master(client, name)?,
         None => client.server,
     };
+    let command = command(request);
+    let peer = |address| Peer {
+        address,
+        is_primary: client.adapter.confirms_role,
+    };
+    let ask = |server| call(client, peer(server), &command);
+    let mut reply = match &client.adapter.refused {
+        Some(start) => client.ask_in_turn(
+            ask,
+            |reply| matches!(reply, Reply::Error(text) if text.starts_with(start)),
+        )?,
+        None => ask(server)?,
+    };
+    for _ in 0..REDIRECTS_MAX {
+        let Some(owner) = reply.new_owner() else {
+            break;
+        };
+        reply = ask(owner)?;
+    }
+    answer(request, reply)
+}
+
+/// Performs a read at the node's own server, even if that is a replica.
+pub(super) fn read_locally(client: &Client<'_>, read: Request) -> Answer {
+    let server = own_server(client)?.into();
+    // Without this, a replica in a cluster sends the client to its master. Other servers refuse it.
+    call(client, server, &["READONLY".to_owned()])?;
+    answer(read, call(client, server, &command(read))?)
+}
+
+pub(super) fn role(client: &Client<'_>) -> Option<ServerRole> {
+    let leads = client
+        .exchange(own_server(client).ok()?, ROLE, read_role)
+        .ok()?;
+    Some(ServerRole::among(["master", "replica"], leads))
+}
+
+/// Returns the server beside the adapter. One that has a Sentinel is taken to have the master's port.
+fn own_server(client: &Client<'_>) -> Result<SocketAddr, Failure> {
+    match &client.adapter.master {
+        Some(name) => Ok((client.server.ip(), master(client, name)?.port()).into()),
+        None => Ok(client.server),
+    }
+}
+
+fn command(request: Request) -> Vec<String> {
     let words = |text: String| Vec::from_iter(text.split(' ').map(str::to_owned));
-    let command = match request {
+    match request {
         Request::Read { key } => words(format!("GET {key}")),
         Request::Write { key, value } => words(format!("SET {key} {value}")),
         Request::Cas { key, from, to } => [
@@ -52,14 +102,10 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
         .concat(),
         Request::Insert { element } => words(format!("SADD {SET} {element}")),
         Request::ReadSet => words(format!("SMEMBERS {SET}")),
-    };
-    let mut reply = call(client, server, &command)?;
-    for _ in 0..REDIRECTS_MAX {
-        let Some(owner) = reply.new_owner() else {
-            break;
-        };
-        reply = call(client, owner, &command)?;
     }
+}
+
+fn answer(request: Request, reply: Reply) -> Answer {
     match (request, reply) {
         (_, Reply::Error(text)) if REFUSALS.iter().any(|it| text.starts_with(it)) => {
             Err(Failure::Refused(text))
@@ -84,7 +130,7 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
 /// Asks the node's Sentinel for the master.
 fn master(client: &Client<'_>, name: &str) -> Result<SocketAddr, Failure> {
     let command = ["SENTINEL", "get-master-addr-by-name", name].map(str::to_owned);
-    let address = match call(client, client.server, &command) {
+    let address = match call(client, client.server.into(), &command) {
         Ok(Reply::List(parts)) => Vec::from_iter(parts.iter().map(Reply::text)).join(":"),
         Err(Failure::Refused(text) | Failure::Unknown(text)) | Ok(Reply::Error(text)) => {
             return Err(Failure::Refused(text));
@@ -95,30 +141,31 @@ fn master(client: &Client<'_>, name: &str) -> Result<SocketAddr, Failure> {
         .map_err(|_| Failure::Refused(format!("the Sentinel knows no master `{name}`")))
 }
 
-fn call(client: &Client<'_>, server: SocketAddr, command: &[String]) -> Result<Reply, Failure> {
+fn call(client: &Client<'_>, peer: Peer, command: &[String]) -> Result<Reply, Failure> {
     let words = command
         .iter()
         .map(|it| format!("${}\r\n{it}\r\n", it.len()));
     let bytes = format!("*{}\r\n{}", command.len(), String::from_iter(words));
-    let must_be_master = client.adapter.confirms_role && server != client.server;
-    let greet = |it: &mut Connection| {
-        if must_be_master {
-            confirm_role(it)
-        } else {
-            Ok(())
+    // A Sentinel's news may be old, so Redis asks its clients to check each new connection.
+    let greet = |connection: &mut Connection| {
+        if peer.is_primary {
+            connection.get_mut().write_all(ROLE)?;
+            if !read_role(connection)? {
+                return Err(io::Error::other("it is not the master"));
+            }
         }
+        Ok(())
     };
-    client.exchange_after(greet, server, bytes.as_bytes(), |it| read_reply(it, 1))
+    client.exchange_after(greet, peer, bytes.as_bytes(), |it| read_reply(it, 1))
 }
 
-/// A Sentinel's news may be old, so Redis asks its clients to check each new connection.
-fn confirm_role(connection: &mut Connection) -> io::Result<()> {
-    connection.get_mut().write_all(b"ROLE\r\n")?;
+/// Reads the reply to `ROLE`, and returns whether the server is a master.
+fn read_role(connection: &mut Connection) -> io::Result<bool> {
     // A master lists its replicas, and each of those is a list too.
     match read_reply(connection, 3)? {
-        Reply::List(parts) if parts.first().is_some_and(|role| role.text() == "master") => Ok(()),
+        Reply::List(parts) => Ok(parts.first().is_some_and(|role| role.text() == "master")),
         Reply::Error(text) => Err(io::Error::other(text)),
-        _ => Err(io::Error::other("it is not the master")),
+        _ => Ok(false),
     }
 }
 

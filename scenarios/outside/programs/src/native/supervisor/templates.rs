@@ -4,37 +4,47 @@ use serde_json::Value as Json;
 
 use super::adapter::{Answer, Client, Failure, Request, excerpt, unexpected, value};
 use super::http::{self, Response};
-use crate::Sign;
+use crate::{HttpRequest, ServerRole, Sign};
 
 pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
     let adapter = client.adapter;
-    let (template, fields) = match request {
-        Request::Read { key } => (&adapter.read, vec![("{key}", key)]),
-        Request::ReadSet => (&adapter.read, vec![]),
-        Request::Write { key, value } => (&adapter.write, vec![("{key}", key), ("{value}", value)]),
-        Request::Insert { element } => (&adapter.write, vec![("{value}", element)]),
-        Request::Cas { key, from, to } => (
-            &adapter.cas,
-            vec![("{key}", key), ("{from}", from), ("{value}", to)],
-        ),
+    let template = match request {
+        Request::Read { .. } | Request::ReadSet => &adapter.read,
+        Request::Write { .. } | Request::Insert { .. } => &adapter.write,
+        Request::Cas { .. } => &adapter.cas,
     };
     let template = template.as_ref();
     let template = template.ok_or_else(|| Failure::Refused("it has no template".to_owned()))?;
-    let filled = |text: &str| {
-        (fields.iter()).fold(text.to_owned(), |text, it| {
-            text.replace(it.0, &it.1.to_string())
-        })
-    };
+    perform_with(client, template, request)
+}
+
+/// Performs a read with the template that needs no other node, if the file has one.
+pub(super) fn read_locally(client: &Client<'_>, read: Request) -> Answer {
+    match &client.adapter.local_read {
+        Some(template) => perform_with(client, template, read),
+        None => perform(client, read),
+    }
+}
+
+pub(super) fn role(client: &Client<'_>) -> Option<ServerRole> {
+    let template = client.adapter.leads.as_ref()?;
+    let response = http::send(
+        client,
+        client.server,
+        &template.request,
+        &template.body,
+        false,
+    );
+    let leads = is_success(template, &response.ok()?);
+    Some(ServerRole::among(["leader", "follower"], leads))
+}
+
+fn perform_with(client: &Client<'_>, template: &HttpRequest, request: Request) -> Answer {
+    let is_by_key = template.value.contains("{key}");
+    let template = filled(template, request);
     let is_read = matches!(request, Request::Read { .. } | Request::ReadSet);
-    let (line, body) = (filled(&template.request), filled(&template.body));
-    let response = http::send(client, &line, &body, is_read)?;
+    let response = send(client, &template, is_read)?;
     let shows = |sign: &Option<Sign>| sign.as_ref().is_some_and(|it| has_sign(&response, it));
-    let other = || unexpected(&format!("{} {}", response.status, response.body));
-    let is_success = match template.success {
-        Some(Sign::Number(status)) => response.status == status,
-        Some(Sign::Text(_)) if !shows(&template.success) => false,
-        _ => (200..300).contains(&response.status),
-    };
     match request {
         Request::ReadSet if shows(&template.absent) => Ok(Json::Array(Vec::new())),
         Request::Read { .. } | Request::Cas { .. } if shows(&template.absent) => {
@@ -45,7 +55,10 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
             Some(_) => Failure::Mismatch,
             None => Failure::Refused("the key does not have that value".to_owned()),
         }),
-        _ if !is_success => Err(other()),
+        _ if !is_success(&template, &response) => Err(unexpected(&format!(
+            "{} {}",
+            response.status, response.body
+        ))),
         Request::Read { .. } | Request::ReadSet => {
             let body = serde_json::from_str::<Json>(&response.body).ok();
             let found = body.as_ref().and_then(|body| body.pointer(&template.value));
@@ -60,11 +73,61 @@ pub(super) fn perform(client: &Client<'_>, request: Request) -> Answer {
                 (Request::Read { .. }, None) if template.value.is_empty() => {
                     Ok(value(&response.body))
                 }
+                // An object whose members are the keys has none for an absent key.
+                (Request::Read { .. }, None) if is_by_key && body.iter().any(Json::is_object) => {
+                    Err(Failure::Absent)
+                }
                 // The answer claims success, but has no value where the template expects one.
                 _ => Ok(excerpt(&response.body).into()),
             }
         }
         _ => Ok(Json::Null),
+    }
+}
+
+/// Returns a template in all of whose texts the fields of a request have been filled in.
+fn filled(template: &HttpRequest, request: Request) -> HttpRequest {
+    let fields = match request {
+        Request::Read { key } => vec![("{key}", key)],
+        Request::ReadSet => vec![],
+        Request::Write { key, value } => vec![("{key}", key), ("{value}", value)],
+        Request::Insert { element } => vec![("{value}", element)],
+        Request::Cas { key, from, to } => vec![("{key}", key), ("{from}", from), ("{value}", to)],
+    };
+    let mut filled = template.clone();
+    let mut texts = vec![&mut filled.request, &mut filled.body, &mut filled.value];
+    for sign in [
+        &mut filled.success,
+        &mut filled.absent,
+        &mut filled.mismatch,
+        &mut filled.refused,
+    ] {
+        if let Some(Sign::Text(text)) = sign {
+            texts.push(text);
+        }
+    }
+    for text in texts {
+        for (name, number) in &fields {
+            *text = text.replace(name, &number.to_string());
+        }
+    }
+    filled
+}
+
+/// Sends a request to the node's own server. If that refuses it, the others are asked in turn.
+fn send(client: &Client<'_>, template: &HttpRequest, is_read: bool) -> Result<Response, Failure> {
+    let send_to = |server| http::send(client, server, &template.request, &template.body, is_read);
+    match &template.refused {
+        Some(sign) => client.ask_in_turn(send_to, |response| has_sign(response, sign)),
+        None => send_to(client.server),
+    }
+}
+
+fn is_success(template: &HttpRequest, response: &Response) -> bool {
+    match &template.success {
+        Some(Sign::Number(status)) => response.status == *status,
+        Some(text) if !has_sign(response, text) => false,
+        _ => (200..300).contains(&response.status),
     }
 }
 

@@ -13,6 +13,7 @@
 //! follows a link, and writes only to files that it has just created.
 
 mod contents;
+mod mapped;
 mod names;
 mod power;
 
@@ -26,7 +27,7 @@ use crate::native::files;
 use crate::{FileOperation, LostChange};
 use contents::{Contents, Edit};
 use names::{Entry, Names};
-use seedbed_ordered::SortedMap;
+use seedbed_ordered::{SortedMap, SortedSet};
 
 /// The size of the largest file, since the model holds a copy of it in memory.
 const FILE_BYTES_MAX: u64 = 1 << 30;
@@ -44,6 +45,8 @@ pub(super) struct Folder {
     ids: SortedMap<u64, FileId>,
     next_id: u64,
     names: Names,
+    /// The files that have been mapped into memory for writing.
+    mapped: SortedSet<FileId>,
     /// The number of changes so far.
     pub(super) sequence: u64,
     next_line: NextLine,

@@ -23,11 +23,13 @@ impl Folder {
         root: &Path,
         policy: CrashPolicy,
         random: &mut Stream,
+        at_nanos: u64,
     ) -> io::Result<Vec<Remark>> {
+        self.compare_mapped(root, None, at_nanos)?;
         if let Some(path) = self.unseen_change(&Self::scan(root)?) {
             return Ok(vec![Remark::Unsimulated(format!(
-                "changed `{}` through `mmap` or another call that is not simulated in a power cut. \
-                 Use `write` or `pwrite`, or test with kills only.",
+                "changed `{}` through a call that is not simulated in a power cut, such as \
+                 `mprotect` or `fallocate` with a hole. Test with kills only.",
                 path.display()
             ))]);
         }
@@ -86,13 +88,7 @@ impl Folder {
                 return Some(path);
             };
             node.mode = real.files[&id].mode;
-            // SQLite maps an index into memory, and LMDB its locks. Both are rebuilt after a crash.
-            let is_scratch = ["-shm", "-lock", "lock.mdb"]
-                .iter()
-                .any(|it| path.to_string_lossy().ends_with(it));
-            if !is_scratch
-                && !matches!(&node.kind, Kind::File(it) if it.current() == actual.current())
-            {
+            if !matches!(&node.kind, Kind::File(it) if it.current() == actual.current()) {
                 return Some(path);
             }
         }
@@ -101,7 +97,7 @@ impl Folder {
 }
 
 /// Returns the paths that can be reached from the root. A folder precedes its entries.
-fn paths(entries: &Entries) -> SortedMap<PathBuf, FileId> {
+pub(super) fn paths(entries: &Entries) -> SortedMap<PathBuf, FileId> {
     let (mut found, mut visited) = (SortedMap::new(), SortedSet::new());
     let mut open = vec![(PathBuf::new(), ROOT)];
     while let Some((path, folder)) = open.pop() {

@@ -11,6 +11,7 @@ use std::os::unix::ffi::OsStrExt;
 use nix::errno::Errno;
 use nix::libc::*;
 use rustix::event::PollFlags;
+use rustix::net::SendFlags;
 
 use super::options::{self, Options, VALUE_BYTES};
 use super::{Socket, SocketState, Sockets, errno, inode_of, plumbing};
@@ -76,10 +77,34 @@ impl Tracer {
             (SYS_listen, _) => sockets.listen(&file, inode, second as u32),
             _ => {
                 let is_shared = socket.options.get(SOL_SOCKET, SO_REUSEPORT) != Ok(0);
-                match sockets.bind(inode, read_address(process, second)?, now) {
+                let address = read_address(process, second)?;
+                let mut rivals = sockets.bound_rivals(inode, address).into_iter();
+                let result = if rivals.any(|rival| self.socket_file(rival).is_some()) {
+                    Err(Errno::EADDRINUSE)
+                } else {
+                    self.sockets.bind(inode, address, now)
+                };
+                match result {
                     Err(Errno::EADDRINUSE) if is_shared => self.unsimulated("SO_REUSEPORT"),
                     result => result,
                 }
+            }
+        }
+    }
+
+    /// Returns a copy of the program's end of a socket, as long as that is open.
+    fn socket_file(&self, inode: u64) -> Option<OwnedFd> {
+        let link = format!("socket:[{inode}]");
+        let mut processes = self.processes.values();
+        processes.find_map(|process| process.file(*process.descriptors_of(&link).first()?).ok())
+    }
+
+    /// Closes the tracer's ends of the sockets that have been reset. If such an end has a byte unread,
+    /// the kernel gives the program's end an error, which `poll` and `splice` report.
+    pub(in crate::native::exact) fn signal_resets(&mut self) {
+        for (inode, _end) in std::mem::take(&mut self.sockets.reset_ends) {
+            if let Some(file) = self.socket_file(inode) {
+                let _ = rustix::net::send(file, &[0], SendFlags::DONTWAIT | SendFlags::NOSIGNAL);
             }
         }
     }
@@ -165,8 +190,17 @@ impl Tracer {
             let options = sockets.unix_options.entry(inode).or_default();
             options.set(SOL_SOCKET, name, value)?;
         }
-        if !matches!(call.number, SYS_bind | SYS_connect) {
-            return Ok(Reply::Allow);
+        match (call.number, address as i32, size as i32) {
+            (SYS_bind | SYS_connect, ..) => {}
+            (SYS_setsockopt, SOL_SOCKET, SO_PASSCRED) => return self.unsimulated("SO_PASSCRED"),
+            (SYS_getsockopt, SOL_SOCKET, SO_PEERCRED) => {
+                let result = self.run_with(call, &[])?;
+                if result == 0 {
+                    self.show_id_at(call.process, call.arguments[3])?;
+                }
+                return Ok(Reply::Return(result));
+            }
+            _ => return Ok(Reply::Allow),
         }
         let mut bytes = vec![0; (size as usize).clamp(2, size_of::<sockaddr_un>())];
         self.process(call)?.read(address, &mut bytes)?;
@@ -247,10 +281,27 @@ impl Sockets {
         to
     }
 
+    /// Lists the sockets that have been bound to an address without listening yet, and that keep the
+    /// socket `inode` from it if they are still open.
+    fn bound_rivals(&self, inode: u64, address: SocketAddrV4) -> Vec<u64> {
+        let own = &self.sockets[&inode];
+        if address.port() == 0 || own.is_datagram() {
+            return Vec::new();
+        }
+        let reuses = |socket: &Socket| socket.options.get(SOL_SOCKET, SO_REUSEADDR) != Ok(0);
+        let rivals = self.sockets.iter().filter(|(other, socket)| {
+            **other != inode
+                && matches!(socket.state, SocketState::New)
+                && socket.local.port() == address.port()
+                && overlap(*socket.local.ip(), *address.ip())
+                && !(reuses(own) && reuses(socket))
+        });
+        rivals.map(|(other, _)| *other).collect()
+    }
+
     fn check_free(&self, address: SocketAddrV4) -> Result<(), Errno> {
-        let own = *address.ip();
-        let overlaps = |it: Ipv4Addr| it == own || it.is_unspecified() || own.is_unspecified();
-        if self.listening_at(address.port()).any(|it| overlaps(it.0)) {
+        let mut listeners = self.listening_at(address.port());
+        if listeners.any(|(other, _)| overlap(other, *address.ip())) {
             return Err(Errno::EADDRINUSE);
         }
         Ok(())
@@ -370,7 +421,7 @@ impl Socket {
         let [_, level, name, address, size, _] = call.arguments;
         let (level, name) = (level as i32, name as i32);
         let value = match (level, name) {
-            (SOL_SOCKET, SO_ERROR) => self.error.take().map_or(0, |it| it as i128),
+            (SOL_SOCKET, SO_ERROR) => self.take_error(file).map_or(0, |it| it as i128),
             (SOL_SOCKET, SO_TYPE) => return Ok(Reply::Allow),
             (SOL_SOCKET, SO_ACCEPTCONN) => matches!(self.state, SocketState::Listening(_)).into(),
             (SOL_SOCKET, SO_DOMAIN) => AF_INET.into(),
@@ -393,6 +444,10 @@ impl Socket {
         process.write(size, &(count as u32).to_le_bytes())?;
         DONE
     }
+}
+
+fn overlap(one: Ipv4Addr, other: Ipv4Addr) -> bool {
+    one == other || one.is_unspecified() || other.is_unspecified()
 }
 
 /// Reads the value of `setsockopt`.

@@ -22,9 +22,6 @@ use crate::{Segment, SegmentBody};
 const WINDOW_BYTES: usize = 1 << 18;
 const SEGMENT_BYTES: usize = 1 << 16;
 
-/// The time after which Linux gives up connecting.
-const CONNECT_NANOS: u64 = 127 * NANOS_PER_SEC;
-
 /// The time after which Linux gives up repeating bytes. Until then it sends no probes of keep-alive.
 const RETRANSMIT_NANOS: u64 = 924 * NANOS_PER_SEC;
 
@@ -111,7 +108,7 @@ impl Connection {
     fn deadline(&self) -> Option<u64> {
         match self.endings.patience {
             patience if self.is_connecting => {
-                Some(self.heard_at + patience.map_or(CONNECT_NANOS, |it| it.min(CONNECT_NANOS)))
+                Some(self.heard_at + self.endings.connect_nanos.min(patience.unwrap_or(u64::MAX)))
             }
             Some(patience) => Some(self.unanswered.front()?.sent_at + patience),
             None if self.has_unacknowledged_bytes() => Some(self.heard_at + RETRANSMIT_NANOS),
@@ -392,7 +389,13 @@ impl Sockets {
                 Ok(count) => count,
                 Err(rustix::io::Errno::AGAIN) => 0,
                 // The program has shut down only its reading, and may still write.
-                Err(_) if !is_ready(&connection.end, PollFlags::HUP) => bytes.len(),
+                Err(_) if !is_ready(&connection.end, PollFlags::HUP) => {
+                    if let Some(socket) = connection.inode.and_then(|it| self.sockets.get_mut(&it))
+                    {
+                        socket.has_discarded_bytes = true;
+                    }
+                    bytes.len()
+                }
                 // The program no longer reads. What it wrote before still precedes the reset.
                 Err(_) => {
                     self.take_from_program(key, false, now);
@@ -472,6 +475,8 @@ impl Sockets {
                 plumbing::unplug(&connection.end);
                 (self.spare_ends).retain(|_, end| !is_ready(end, PollFlags::HUP));
                 (self.spare_ends).extend(connection.inode.map(|inode| (inode, connection.end)));
+            } else if !connection.is_connecting && socket.error.is_some() {
+                (self.reset_ends).extend(connection.inode.map(|inode| (inode, connection.end)));
             }
         }
     }

@@ -52,6 +52,8 @@ pub(super) struct Sockets {
     unix_options: SortedMap<u64, Options>,
     /// The tracer's ends of the sockets whose blocking `connect` has failed, and which may try again.
     spare_ends: SortedMap<u64, OwnedFd>,
+    /// The tracer's ends of the sockets that have just been reset, until those have been told.
+    reset_ends: Vec<(u64, OwnedFd)>,
     /// The requests for connections that found a full backlog, each with the time of its next attempt.
     repeats: VecDeque<(u64, Segment)>,
     /// The time until which each port stays in use, because its server closed a connection first.
@@ -72,7 +74,9 @@ pub(super) struct Socket {
     local: SocketAddrV4,
     state: SocketState,
     /// The error that the next call reports.
-    pub(super) error: Option<Errno>,
+    error: Option<Errno>,
+    /// Whether bytes have arrived after `shutdown(SHUT_RD)`. TCP keeps those, unlike a Unix socket.
+    has_discarded_bytes: bool,
     options: Options,
     /// The most connections that may wait to be accepted.
     backlog: usize,
@@ -103,6 +107,7 @@ impl Sockets {
             plumbing: Plumbing::new(parent),
             unix_options: SortedMap::new(),
             spare_ends: SortedMap::new(),
+            reset_ends: Vec::new(),
             repeats: VecDeque::new(),
             lingering: SortedMap::new(),
             sockets: SortedMap::new(),
@@ -159,10 +164,18 @@ impl Socket {
             local: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0),
             state,
             error: None,
+            has_discarded_bytes: false,
             options: Options::default(),
             backlog: usize::MAX,
             is_in_progress: false,
         }
+    }
+
+    /// Returns the error that the next call reports, and clears the kernel's too.
+    pub(super) fn take_error(&mut self, file: &OwnedFd) -> Option<Errno> {
+        let error = self.error.take()?;
+        let _ = rustix::net::sockopt::socket_error(file);
+        Some(error)
     }
 
     pub(super) fn is_datagram(&self) -> bool {

@@ -8,13 +8,14 @@ use crate::native::exact::calls::NANOS_PER_SEC;
 
 /// The options that a socket has, each with its level and default. Only those for timeouts,
 /// keep-alive and lingering have an effect.
-const KNOWN: [(i32, i32, i32); 22] = [
+const KNOWN: [(i32, i32, i32); 23] = [
     (SOL_SOCKET, SO_RCVTIMEO, 0),
     (SOL_SOCKET, SO_SNDTIMEO, 0),
     (SOL_SOCKET, SO_KEEPALIVE, 0),
     (SOL_TCP, TCP_KEEPIDLE, 7_200),
     (SOL_TCP, TCP_KEEPINTVL, 75),
     (SOL_TCP, TCP_KEEPCNT, 9),
+    (SOL_TCP, TCP_SYNCNT, 6),
     (SOL_SOCKET, SO_REUSEADDR, 0),
     (SOL_SOCKET, SO_REUSEPORT, 0),
     (SOL_SOCKET, SO_BROADCAST, 0),
@@ -104,7 +105,7 @@ pub(super) fn check(level: i32, name: i32, value: i128, size: usize) -> Result<(
             return Err(Errno::EDOM);
         }
         (SOL_TCP, TCP_KEEPIDLE | TCP_KEEPINTVL) => 1..=32_767,
-        (SOL_TCP, TCP_KEEPCNT) => 1..=127,
+        (SOL_TCP, TCP_KEEPCNT | TCP_SYNCNT) => 1..=127,
         (SOL_TCP, TCP_USER_TIMEOUT | TCP_FASTOPEN) => 0..=i32::MAX,
         _ => return Ok(()),
     };
@@ -126,6 +127,8 @@ pub(super) struct Endings {
     pub(super) keep_alive: Option<KeepAlive>,
     /// The nanoseconds for which sent bytes may stay unacknowledged, from `TCP_USER_TIMEOUT`.
     pub(super) patience: Option<u64>,
+    /// The nanoseconds after which connecting fails, from `TCP_SYNCNT`.
+    pub(super) connect_nanos: u64,
     /// Whether closing the socket resets the connection, because `SO_LINGER` is on with no time.
     pub(super) resets_on_close: bool,
 }
@@ -184,7 +187,11 @@ impl Options {
         let millis = self.get(SOL_TCP, TCP_USER_TIMEOUT).unwrap_or(0) as u32;
         // The value is a flag, followed by the seconds.
         let linger = self.get(SOL_SOCKET, SO_LINGER).unwrap_or(0);
+        // Each attempt to connect waits twice as long as the one before, up to two minutes.
+        let repeats = self.get(SOL_TCP, TCP_SYNCNT).unwrap_or(0) as u32;
+        let waits = (0..=repeats).map(|attempt| (1 << attempt.min(7)).min(120));
         Endings {
+            connect_nanos: waits.sum::<u64>() * NANOS_PER_SEC,
             keep_alive: self.keep_alive(),
             patience: (millis > 0).then(|| u64::from(millis) * 1_000_000),
             resets_on_close: linger != 0 && linger >> 32 == 0,

@@ -40,6 +40,9 @@ impl Tracer {
         match socket.state {
             SocketState::Datagram if is_write => self.unsimulated("UDP").map(drop),
             SocketState::Datagram | SocketState::Netlink(_) => Ok(()),
+            _ if socket.has_discarded_bytes && !is_write => {
+                (self.unsimulated("a read of bytes that arrived after SHUT_RD")).map(drop)
+            }
             _ if unknown == MSG_ERRQUEUE => Err(Errno::EAGAIN),
             _ if unknown != 0 => {
                 let known = FLAG_NAMES.iter().find(|(flag, _)| unknown & flag != 0);
