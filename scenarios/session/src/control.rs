@@ -3,7 +3,8 @@
 use seedbed_base::inspect::Rest;
 use seedbed_checkers::history::History;
 use seedbed_cluster::{Call, Cluster, Invoked, StepLog};
-use seedbed_sim::{Fault, FaultId, NodeId, PartitionShape};
+use seedbed_file::family::Harness;
+use seedbed_sim::{Fault, FaultId, InFlight, NodeId, PartitionShape};
 
 use super::audit::Audit;
 use super::faults::FaultEntry;
@@ -65,6 +66,15 @@ impl HostControl for ClusterControl<'_> {
             fault = fault
                 .resolve(self.plan.seed, 0, &self.writers())
                 .map_err(|error| error.to_string())?;
+        }
+        let harness = self.plan.scenario.family().harness();
+        if let Fault::Cut { in_flight, .. }
+        | Fault::Partition { in_flight, .. }
+        | Fault::PartitionShape { in_flight, .. }
+        | Fault::Unreachable { in_flight, .. } = &mut fault
+            && harness.is_some_and(Harness::repeats_lost_messages)
+        {
+            *in_flight = InFlight::Held;
         }
         if let Some(audit) = &mut self.audit {
             audit.note_fault(&fault);

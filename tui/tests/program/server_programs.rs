@@ -165,6 +165,23 @@ fn the_http_adapter_reaches_the_value_by_a_redirect_a_pointer_or_another_node() 
 
 #[test]
 #[ignore = "needs Python"]
+fn a_connection_that_a_partition_holds_up_succeeds_when_it_ends() {
+    let fetch = "import socket; socket.create_connection(('{n0}', 8000)).close(); print('through')";
+    let rest = format!(
+        "{HTTP}\n[[cluster.process]]\ncommand = 'web_store.py'\nready = 8000\n\
+         [[cluster.step]]\nat = '1s'\non = 'n1'\ncommand = '''python3 -c \"{fetch}\"'''\n\
+         [[fault]]\nkind = 'partition'\nsides = [['n0'], ['n1']]\nat = '900ms'\nuntil = '3s'"
+    );
+    let bench = bench("linearizable", &rest);
+    bench.ends(
+        "run it.toml --trace trace.jsonl --server web_store.py --server python3",
+        0,
+    );
+    assert!(bench.get("trace.jsonl").contains("[step] through"));
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn the_picture_has_the_roles_of_servers_and_marks_what_it_infers() {
     let bench = store("web_store.py forget");
     let leads = "port = 8000, leads = { request = 'GET /leads' },";

@@ -61,6 +61,10 @@ impl Harness for Settings {
         generator::next(self, counters, random)
     }
 
+    fn repeats_lost_messages(&self) -> bool {
+        self.has_servers() && self.is_fifth_edition_or_later()
+    }
+
     fn is_first_edition(&self) -> bool {
         self.is_first_edition()
     }

@@ -77,6 +77,10 @@ pub trait Harness {
     /// the nodes to start.
     fn is_first_edition(&self) -> bool;
 
+    /// Returns whether the nodes talk over TCP, which repeats what a cut link has lost. Any cut then
+    /// holds its messages.
+    fn repeats_lost_messages(&self) -> bool;
+
     /// Returns whether the nodes are real servers, whose messages explanations cannot read.
     fn has_servers(&self) -> bool {
         false
