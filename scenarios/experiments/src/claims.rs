@@ -48,6 +48,8 @@ pub(super) struct Claims {
     pub(super) scenario: Scenario,
     /// The expectations of the original scenario that do not count.
     pub(super) ignored: Vec<String>,
+    /// An ignored guarantee, if the scenario expects no other to hold. A pass would then mislead.
+    pub(super) untested: Option<CheckId>,
     /// The checks that the original scenario expects to hold.
     pub(super) expected: Vec<CheckId>,
     /// The checks that the scenario violates on purpose.
@@ -70,7 +72,10 @@ impl Claims {
             .map(ToString::to_string)
             .chain(scenario.bounds.iter().map(ToString::to_string))
             .collect();
-        let expected = scenario.expectations.iter().map(Expectation::id).collect();
+        let expected = Vec::from_iter(scenario.expectations.iter().map(Expectation::id));
+        let untested = (excused.iter().filter(|_| expected.is_empty()))
+            .find(|it| it.verdict == ExpectedVerdict::Holds && !is_about_time(it.check))
+            .map(Expectation::id);
         let nodes = NodeType::of_scenario(&scenario);
         for check in (nodes.invariants)(original) {
             if original.expectations.iter().all(|it| it.check != check) {
@@ -83,6 +88,7 @@ impl Claims {
         Self {
             scenario,
             ignored,
+            untested,
             expected,
             already_violated,
         }

@@ -150,10 +150,18 @@ impl Hunt {
         let is_undecided = |verdict| self.claims.is_undecided(verdict);
         // Faults can keep one run from testing anything. The tally sees whether all runs were like that.
         let doubt = (report.verdicts.iter()).find(|it| it.is_undecided() && is_undecided(it));
-        line.concern = doubt.filter(|_| finding.is_none()).map(|doubt| {
+        let doubt = doubt.map(|doubt| {
             let reason = doubt.reason().cloned().unwrap_or_default();
-            (Conclusion::Undecided, format!("{reason} ({})", doubt.check))
+            format!("{reason} ({})", doubt.check)
         });
+        let untested = self.claims.untested.map(|check| {
+            format!(
+                "a hunt cannot test {check}, because its faults may last longer; \
+                 sweep with a [[nemesis]] instead"
+            )
+        });
+        let concern = doubt.or(untested).filter(|_| finding.is_none());
+        line.concern = concern.map(|reason| (Conclusion::Undecided, reason));
         line.accepted = false;
         line.failing = finding.is_some();
         line.unmet = (self.claims.broken(&report).filter(|_| finding.is_some()))
@@ -164,7 +172,9 @@ impl Hunt {
             faults: hunted.faults,
             incomplete: skips_steps(&self.claims.scenario, &report),
             kinds: hunted.kinds.into_iter().map(str::to_owned).collect(),
-            undecided: hunted.is_cut_short || report.verdicts.iter().any(is_undecided),
+            undecided: hunted.is_cut_short
+                || self.claims.untested.is_some()
+                || report.verdicts.iter().any(is_undecided),
         });
         (
             SeedResult {

@@ -227,6 +227,23 @@ fn a_hunt_finds_the_stale_read_of_a_deposed_leader() {
     assert!(hunt("quorum").run(finding.seed.0).1.is_none());
 }
 
+#[test]
+fn a_hunt_that_ignores_the_only_expected_guarantee_is_undecided() {
+    let is_undecided = |more: &str| {
+        let hunt = aimed(&format!(
+            "duration = '1s'
+            load = [{{ name = 'a', kind = 'closed', clients = 1, think = '20ms' }}]
+            cluster = {{ protocol = 'single-leader', replicas = 1 }}
+            expect = [{{ check = 'bounded-staleness', time = '1s', verdict = 'holds' }}{more}]"
+        ));
+        hunt.run(1).0.line.hunt.unwrap().undecided
+    };
+    assert!(is_undecided(""));
+    assert!(!is_undecided(
+        ", { check = 'convergence', verdict = 'holds' }"
+    ));
+}
+
 /// Returns the default hunt of a scenario without faults.
 fn aimed(text: &str) -> Hunt {
     Hunt::new(&parse(&format!("schema = 1\ntitle = 't'\n{text}")))

@@ -25,6 +25,9 @@ use super::{shrink, signals};
 /// The default of `--shrink-seconds`.
 pub(super) const SHRINK_SECONDS: u64 = 60;
 
+/// The same for real servers, each of whose runs can take seconds.
+const SERVER_SHRINK_SECONDS: u64 = 150;
+
 /// The time for the reruns that confirm the cause of an outside program's violation.
 const EXPLANATION_TIME: Duration = Duration::from_secs(30);
 
@@ -77,9 +80,13 @@ impl Saved {
         name: &str,
         mut finding: Finding,
         path: &Path,
-        seconds: u64,
+        seconds: Option<u64>,
         jobs: JobsArgs,
     ) -> anyhow::Result<Self> {
+        let seconds = seconds.unwrap_or(match finding.scenario.family().harness() {
+            Some(harness) if harness.has_servers() => SERVER_SHRINK_SECONDS,
+            _ => SHRINK_SECONDS,
+        });
         let options = shrink::ShrinkArgs {
             keep: Some(finding.check.clone()),
             any_design: false,

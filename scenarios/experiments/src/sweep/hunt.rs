@@ -225,7 +225,7 @@ impl HuntTally {
         {
             rows.push((
                 "Expected",
-                "The hunt broke no guarantee that is expected to hold.".to_owned(),
+                "The hunt found no violation that counts.".to_owned(),
             ));
         }
         if self.incomplete_runs > 0 {

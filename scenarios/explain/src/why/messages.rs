@@ -6,6 +6,7 @@
 use seedbed_checkers::checkers::story::shorten;
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_checkers::history::{Function, Operation, Value};
+use seedbed_experiments::PROGRESS;
 use seedbed_file::family::Harness;
 use seedbed_file::trace::{TraceEvent, What};
 use seedbed_ordered::{SortedMap, SortedSet};
@@ -39,7 +40,14 @@ impl<'a> Narrative<'a> {
         } else if harness.has_servers() {
             // Their messages can have any encoding, so only reruns can tell which faults mattered.
             self.recent_losses(harness, None);
-            let has_faults = self.mention_faults(Instant::ZERO, self.incident.at, &|_| true);
+            // A lack of progress is placed at the first request, but it lasts for the whole run.
+            let is_lasting = self.incident.guarantees.iter().any(|it| *it == PROGRESS);
+            let until = if is_lasting {
+                self.run.last.at
+            } else {
+                self.incident.at
+            };
+            let has_faults = self.mention_faults(Instant::ZERO, until, &|_| true);
             if !self.mention_steps(harness) && !has_faults {
                 let text =
                     "No fault came before it, so the servers allow this in normal operation.";

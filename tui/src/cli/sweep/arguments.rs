@@ -11,7 +11,6 @@ use seedbed_file::Scenario;
 use seedbed_search::Hazard;
 
 use crate::cli::arguments::{Format, JobsArgs, ScenarioArgs, SettingArgs, VerdictArgs, described};
-use crate::cli::finding::SHRINK_SECONDS;
 use crate::cli::program::ProgramArgs;
 
 const EXAMPLES: &str = "Examples:
@@ -104,9 +103,9 @@ pub(super) struct SearchArgs {
     /// SCENARIO-failure-SEED.toml for a shard]
     #[arg(long, value_name = "FILE.toml", requires = "search")]
     pub(super) save: Option<PathBuf>,
-    /// Stop shrinking after this long; 0 saves the run as it was found
-    #[arg(long, value_name = "N", default_value_t = SHRINK_SECONDS, requires = "search")]
-    pub(super) shrink_seconds: u64,
+    /// Stop shrinking after this long; 0 saves the run as it was found [default: 60, or 150 for real servers]
+    #[arg(long, value_name = "N", requires = "search")]
+    pub(super) shrink_seconds: Option<u64>,
     /// Store the seeds that pass as counts, which keeps a file small; measures then have no distributions
     #[arg(long, requires = "out", help_heading = None::<&str>)]
     pub(super) counts: bool,

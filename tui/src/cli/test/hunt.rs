@@ -117,7 +117,7 @@ pub(super) fn hunt(
         &scenario.title,
         finding,
         &file,
-        seconds,
+        Some(seconds),
         arguments.jobs,
     )?;
     print_as(
