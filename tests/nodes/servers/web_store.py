@@ -45,6 +45,8 @@ class Handler(BaseHTTPRequestHandler):
         if ADDRESS == LEADER and "forget" not in sys.argv:
             with open("." + self.path, "wb") as file:
                 file.write(value)
+            if "two-copies" in sys.argv:
+                Path("copy" + self.path[1:]).write_bytes(value)
             if "sync-folder" in sys.argv:  # The file's name then survives, but not its contents.
                 folder = os.open(".", os.O_RDONLY)
                 os.fsync(folder)
@@ -52,4 +54,7 @@ class Handler(BaseHTTPRequestHandler):
         self.answer(200 if ADDRESS == LEADER else AT_FOLLOWER)
 
 
+if "two-copies" in sys.argv:  # A crash during a write leaves the copies different.
+    for path in Path().glob("[0-9]*"):
+        assert path.read_bytes() == Path(f"copy{path}").read_bytes()
 HTTPServer((ADDRESS, 8000), Handler).serve_forever()

@@ -420,6 +420,21 @@ mod long {
 
     #[test]
     #[ignore = "a long run"]
+    fn a_hunt_shrinks_a_crash_between_two_writes_to_one_fault() {
+        let bench = store("web_store.py two-copies");
+        let crashing = bench
+            .get("it.toml")
+            .replace("replicas = 2", "replicas = 2\ncrashes = 'kill'");
+        bench.put("it.toml", &crashing);
+        let hunt =
+            "sweep it.toml --hunt --server web_store.py --shrink-seconds 30 --save found.toml";
+        let report = report(&bench, hunt, 1);
+        assert!(report.contains("no-program-error"), "{report}");
+        assert_eq!(bench.get("found.toml").matches("[[fault]]").count(), 1);
+    }
+
+    #[test]
+    #[ignore = "a long run"]
     fn a_hunt_shrinks_the_lost_writes_of_redis_to_one_partition() {
         if is_installed("redis-server") {
             let bench = starter("redis-servers", &[], "");

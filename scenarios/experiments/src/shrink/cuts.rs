@@ -6,9 +6,11 @@
 
 use std::cmp::Reverse;
 
+use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
+use seedbed_file::family::Harness;
 use seedbed_file::model::{Scenario, TimedFault};
 use seedbed_file::trace::What;
-use seedbed_ordered::SortSlice;
+use seedbed_ordered::{SortSlice, SortedSet};
 use seedbed_session::Keep;
 use seedbed_sim::fault::{Fault, InFlight};
 use seedbed_sim::{EventId, Instant, NodeId, Span};
@@ -20,6 +22,12 @@ use super::{jumps, verdict_of};
 
 /// The most single faults of one sort that are tried alone.
 const SINGLES_MAX: usize = 3;
+
+/// The number of successive file operations after each of which a crash is tried.
+const AIMS_MAX: u32 = 8;
+
+/// The least time for which an aimed crash waits for its file operation.
+const AIM_TIME: Span = Span::from_secs(1);
 
 /// Returns a scenario with fewer faults that violates the check too, if it finds one.
 pub(super) fn fewer_faults(scenario: &Scenario, goal: &Goal<'_>) -> Option<Scenario> {
@@ -59,12 +67,11 @@ fn scene(scenario: &Scenario, goal: &Goal<'_>) -> Option<(Instant, Option<NodeId
         .run_unless_ended(scenario, goal.seed, Keep::Everything)
         .ok()?;
     let (report, evidence) = (run.outcome(), run.evidence());
-    let mut events = (1..=evidence.event_count())
+    let events = (1..=evidence.event_count())
         .rev()
         .filter_map(|event| evidence.event(EventId(event)));
-    let error = report
-        .abort()
-        .and_then(|_| events.find(|event| (event.what, event.about) == (What::Note, "error")));
+    let error = (events.take_while(|_| goal.asked == PROGRAM_ERROR))
+        .find(|event| (event.what, event.about) == (What::Note, "error"));
     let violation = verdict_of(&report, goal.asked).violation()?;
     Some((violation.at, error.map(|event| event.node)))
 }
@@ -90,8 +97,15 @@ fn selections(scenario: &Scenario, failed_node: Option<NodeId>) -> Vec<Vec<Timed
         )
     };
     let mut selections = latest(&own);
+    let last_crash = own.iter().rfind(|timed| crashed_node(timed).is_some());
+    let aimed = last_crash
+        .into_iter()
+        .flat_map(|crash| aimed(crash, scenario));
+    let after_first = selections.len().min(1);
+    selections.splice(after_first..after_first, aimed.map(|crash| vec![crash]));
     selections.extend((!own.is_empty()).then_some(own));
     selections.push(Vec::new());
+    selections.extend(crash_of_all(&all).map(|crash| vec![crash]));
     selections.extend(
         long_faults(scenario)
             .into_iter()
@@ -107,6 +121,46 @@ fn selections(scenario: &Scenario, failed_node: Option<NodeId>) -> Vec<Vec<Timed
         }
     }
     distinct
+}
+
+fn crashed_node(timed: &TimedFault) -> Option<NodeId> {
+    match timed.faults[..] {
+        [Fault::Crash { node }] => Some(node),
+        _ => None,
+    }
+}
+
+/// Returns one crash of all the nodes that crash, in place of the last. Replicas repair each other,
+/// so separate crashes lose data only by chance.
+fn crash_of_all(faults: &[TimedFault]) -> Option<TimedFault> {
+    let nodes = SortedSet::from_iter(faults.iter().filter_map(crashed_node));
+    let last = faults.iter().rfind(|timed| crashed_node(timed).is_some())?;
+    (nodes.len() > 1).then(|| TimedFault {
+        faults: vec![Fault::SiteDown {
+            nodes: nodes.into_iter().collect(),
+        }],
+        ..last.clone()
+    })
+}
+
+/// Returns variants of a crash that wait for the node's next file operations. A crash may matter
+/// only between two writes, and without the other faults those come at another time.
+fn aimed(crash: &TimedFault, scenario: &Scenario) -> Vec<TimedFault> {
+    let note = (scenario.family().harness()).and_then(Harness::file_note);
+    let Some((node, note)) = crashed_node(crash).zip(note) else {
+        return Vec::new();
+    };
+    let after = |number| TimedFault {
+        faults: vec![Fault::CrashAfterNote {
+            node,
+            note: Some(note),
+            number,
+        }],
+        until: (crash.until.map(|until| until.max(crash.at + AIM_TIME)))
+            .filter(|until| *until < scenario.duration),
+        ..crash.clone()
+    };
+    (1..=AIMS_MAX).map(after).collect()
 }
 
 /// Returns each repeated fault from its first start to its last end, with the commonest first.

@@ -204,6 +204,9 @@ pub(super) fn cut_at(scenario: &mut Scenario, end: Span) {
         }
     }
     scenario.duration = end;
+    for load in &mut scenario.loads {
+        load.end = load.end.min(end);
+    }
     (scenario.steps).retain(|step| !matches!(step.when, When::At(at) if at >= end));
     scenario.switchovers.retain(|it| it.at < end);
     scenario.changes.retain(|it| it.at < end);

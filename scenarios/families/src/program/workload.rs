@@ -8,7 +8,7 @@ use seedbed_file::Protocols;
 use seedbed_file::family::{Access, FileFact, FinalRequests, Harness, Protocol};
 use seedbed_ordered::{SortedMap, SortedSet};
 use seedbed_programs::Record;
-use seedbed_sim::{Fault, InFlight, NodeId, Seed, Span, Stream};
+use seedbed_sim::{Fault, InFlight, Kind, NodeId, Seed, Span, Stream};
 
 use super::finals::{Finals, LIVENESS};
 use super::meter::Meter;
@@ -103,6 +103,10 @@ impl Harness for Settings {
         if self.crashes() != Crashes::Simple {
             crashes::aim(fault, replicas, random);
         }
+    }
+
+    fn file_note(&self) -> Option<Kind> {
+        (self.crashes() != Crashes::Simple).then_some(Kind(crashes::FILE))
     }
 
     fn file_fact(&self, note: &dyn Any) -> Option<FileFact> {

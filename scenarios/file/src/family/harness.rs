@@ -4,7 +4,7 @@ use std::any::Any;
 
 use seedbed_checkers::history::{Function, History, Operation, Value};
 use seedbed_programs::Record;
-use seedbed_sim::{Fault, Instant, NodeId, Seed, Span, Stream};
+use seedbed_sim::{Fault, Instant, Kind, NodeId, Seed, Span, Stream};
 
 use super::Protocol;
 use crate::Protocols;
@@ -106,6 +106,9 @@ pub trait Harness {
 
     /// Fits a fault that a nemesis has drawn among `replicas` to outside programs.
     fn aim(&self, fault: &mut Fault, replicas: &[NodeId], random: &mut Stream);
+
+    /// Returns the kind of note that follows each file operation, if a crash can come between two.
+    fn file_note(&self) -> Option<Kind>;
 
     /// Returns what a note that is evidence says about files.
     fn file_fact(&self, note: &dyn Any) -> Option<FileFact>;
