@@ -7,6 +7,7 @@ use seedbed_checkers::bounds::Bound;
 use seedbed_checkers::history::{History, Operation};
 use seedbed_checkers::measures::{self, Outage, Selection, WrongQuery, without_success};
 use seedbed_ordered::SortSlice;
+use seedbed_report::is_right_refusal;
 use seedbed_sim::{EventId, Instant, Span, TraceLevel};
 use seedbed_text::words::list;
 use seedbed_text::{Text, text};
@@ -61,7 +62,8 @@ fn outage(core: &Core, outage: Outage, selection: Selection<'_>) -> Option<Incid
     let is_affected = |it: &&Operation| {
         let ended_at = it.completed.as_ref().map_or(Instant::NEVER, |it| it.at);
         let is_included = selection.includes(&core.lifecycle.history, it);
-        is_included && !it.is_ok() && it.intended_at <= outage.to && ended_at > outage.from
+        let is_served = it.is_ok() || is_right_refusal(it);
+        is_included && !is_served && it.intended_at <= outage.to && ended_at > outage.from
     };
     let first = core.lifecycle.history.operations().find(is_affected)?;
     let trace = core.cluster.trace();

@@ -441,7 +441,7 @@ mod long {
             let hunt = "sweep it.toml --hunt --server redis-server --save found.toml";
             let report = report(&bench, hunt, 1);
             assert!(report.contains("it needs \"partition"), "{report}");
-            assert!(report.contains("logged \"+try-failover"), "{report}");
+            assert!(report.contains("logged \"+sdown"), "{report}");
             assert_eq!(bench.get("found.toml").matches("[[fault]]").count(), 1);
         }
     }
