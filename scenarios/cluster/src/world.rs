@@ -431,7 +431,7 @@ impl<P: Hosted<F>, F: 'static> Cluster for WorldCluster<P, F> {
     fn readings(&self, run: RunContext<'_>, scope: &ReadingScope<'_>) -> Vec<Reading> {
         let mut all = Vec::new();
         self.each_recorder(run, &mut |recorder, state| {
-            all.extend(recorder.readings(state, scope))
+            all.extend(recorder.readings(state, scope));
         });
         all
     }
