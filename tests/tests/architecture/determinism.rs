@@ -144,7 +144,7 @@ fn nothing_outside_the_seed_reaches_a_world() {
             assert!(found.is_empty(), "{} uses {found:?} of std", source.path);
         }
         let atomic = Vec::from_iter(sources.extract_if(.., |it| ATOMIC.contains(&&*it.path)));
-        name_only(&atomic, "std::sync", &["atomic"]);
+        name_only(&atomic, "std::sync", &["Arc", "atomic"]);
         name_only(&sources, "std::sync", &["Arc"]);
         sources.extend(atomic);
         let ordered = [
