@@ -262,7 +262,7 @@ fn adapter_fields(pass: &mut Pass<'_>, it: &mut Adapter, workload: Workload) {
         /// For `http`: the request that changes `{key}` to `{value}` if it holds `{from}`.
         cas: request("cas", &["key", "from", "value"]) => it.cas, default: "no such requests", when: is_http;
         /// For `http`: a read that a server answers from its own state. Only the [values picture](../programs/servers.md#see-the-replicas) uses it.
-        local_read: request("read", read) => it.local_read, default: "`read`", when: is_http;
+        local_read: request("read", read) => it.local_read, default: "the same as `read`", when: is_http;
         /// For `http`: a request that succeeds only at a leader. Only the values picture uses it.
         leads: request("leads", &[]) => it.leads, default: "none", when: is_http;
     });
