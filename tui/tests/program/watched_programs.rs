@@ -192,7 +192,10 @@ fn the_http_adapter_reaches_localhost_and_skips_interim_responses() {
 #[ignore = "needs Python"]
 fn a_write_that_gets_302_is_not_repeated_and_its_answer_is_quoted() {
     let once = "self.answer(500 if value in seen else 302); seen.add(value)";
-    let bench = changed_store("self.answer(200 if ADDRESS == LEADER else 307)", once);
+    let bench = changed_store(
+        "self.answer(200 if ADDRESS == LEADER else AT_FOLLOWER)",
+        once,
+    );
     bench.put(
         "web_store.py",
         &bench
