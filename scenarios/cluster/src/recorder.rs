@@ -92,10 +92,29 @@ pub struct Reading {
     pub event: EventId,
     /// Whether the state began with that event. Otherwise it began at an unknown earlier one.
     pub is_start: bool,
-    /// The server's word for its role, and whether it takes writes.
-    pub role: Option<(String, bool)>,
-    /// The value of each key, unless the server gave no answer.
+    pub role: Option<ReportedRole>,
+    /// The value of each key, or `None` if the server did not answer.
     pub values: Option<Vec<Option<Value>>>,
+}
+
+/// The role that a real server reports.
+#[derive(PartialEq, Eq)]
+pub struct ReportedRole {
+    /// The server's own term, such as `standby`.
+    pub name: String,
+    /// Whether the server accepts writes.
+    pub leads: bool,
+}
+
+/// Reduces a set to those of the `elements` that it contains. Without elements, any value is unchanged.
+pub fn keep_elements(value: Value, elements: &[Value]) -> Value {
+    match value.as_list().filter(|_| !elements.is_empty()) {
+        Some(all) => {
+            let held = elements.iter().filter(|element| all.contains(element));
+            Value::List(held.cloned().collect())
+        }
+        None => value,
+    }
 }
 
 /// The contents of a message. All text is safe to print. This is not a stable interface.

@@ -13,10 +13,21 @@ use seedbed_sim::{Fault, Instant, Span};
 /// The share of requests that must have succeeded for a further fault to begin.
 const SERVED_PERCENT_MIN: usize = 70;
 
-/// The number of requests from which that share means something.
+/// The fewest requests for which that share is meaningful.
 const REQUESTS_MIN: usize = 8;
 
-/// The faults that have yet to be admitted, and the state of those that have been.
+// The following times are fractions of the scenario's duration, given by their divisors.
+/// A fault that is longer than this counts as lasting.
+const LASTING: u64 = 2;
+/// Lasting faults are first reviewed after this time.
+const FIRST_REVIEW: u64 = 5;
+const REVIEW_INTERVAL: u64 = 20;
+/// After this time without a fault, the next is admitted even if requests fail.
+const LONG_CALM: u64 = 6;
+/// A request that has waited for this long counts as failed.
+const REQUEST_OVERDUE: u64 = 20;
+
+/// Decides which of a hunt's faults begin, and whether lasting ones end early.
 pub(super) struct Pacer {
     duration: Span,
     /// The faults that were drawn before the run, in the order of their starts.
@@ -25,7 +36,7 @@ pub(super) struct Pacer {
     lasting: Vec<Strike>,
     /// The time at which the last of the other admitted faults ends.
     calm_from: Instant,
-    /// The time at which the lasting faults are next considered.
+    /// The time of the next review of the lasting faults.
     next_review: Instant,
 }
 
@@ -47,7 +58,7 @@ impl Pacer {
             waiting: waiting.into(),
             lasting: Vec::new(),
             calm_from: begin,
-            next_review: begin + part(duration, 5),
+            next_review: begin + part(duration, FIRST_REVIEW),
         }
     }
 
@@ -60,11 +71,12 @@ impl Pacer {
             .map(|strike| Strike { at, ..strike })
     }
 
-    /// Returns whether a fault may begin. After a long calm it may, since then no fault is to blame.
+    /// Returns whether a fault may begin. It always may after a long calm, because no fault explains the failures then.
     pub(super) fn admits(&mut self, strike: &Strike, history: &History, now: Instant) -> bool {
         let is_admitted = strike.at < strike.until
-            && (now >= self.calm_from + part(self.duration, 6) || self.is_served(history, now));
-        if is_admitted && strike.until.since(strike.at) > part(self.duration, 2) {
+            && (now >= self.calm_from + part(self.duration, LONG_CALM)
+                || self.is_served(history, now));
+        if is_admitted && strike.until.since(strike.at) > part(self.duration, LASTING) {
             self.lasting.push(strike.clone());
         } else if is_admitted {
             self.calm_from = self.calm_from.max(strike.until);
@@ -72,12 +84,12 @@ impl Pacer {
         is_admitted
     }
 
-    /// Returns the lasting faults once, if they are to end early.
+    /// Returns the lasting faults if too few requests succeed, so that they can be ended. This happens at most once.
     pub(super) fn review(&mut self, history: &History, now: Instant) -> Option<Vec<Strike>> {
         if now < self.next_review {
             return None;
         }
-        self.next_review = now + part(self.duration, 20);
+        self.next_review = now + part(self.duration, REVIEW_INTERVAL);
         if self.is_served(history, now) {
             return None;
         }
@@ -88,8 +100,8 @@ impl Pacer {
     fn is_served(&self, history: &History, now: Instant) -> bool {
         let (mut count, mut served) = (0, 0);
         for operation in history.operations() {
-            // A request that has waited for long counts as failed.
-            if operation.completed.is_some() || now > operation.invoked_at + part(self.duration, 20)
+            if operation.completed.is_some()
+                || now > operation.invoked_at + part(self.duration, REQUEST_OVERDUE)
             {
                 count += 1;
                 served += usize::from(operation.is_ok() || is_right_refusal(operation));

@@ -25,7 +25,7 @@ use super::{shrink, signals};
 /// The default of `--shrink-seconds`.
 pub(super) const SHRINK_SECONDS: u64 = 60;
 
-/// The same for real servers, each of whose runs can take seconds.
+/// The default for real servers, whose runs can take seconds each.
 const SERVER_SHRINK_SECONDS: u64 = 150;
 
 /// The time for the reruns that confirm the cause of an outside program's violation.
@@ -40,10 +40,10 @@ pub(super) struct Saved {
     patience: Patience,
 }
 
-/// The reader of an explanation, who may interrupt its reruns.
+/// Stops the reruns of an explanation after an interrupt or at a deadline.
 struct Patience {
     is_interrupted: Arc<AtomicBool>,
-    /// The end of the time for the reruns of an outside program.
+    /// The deadline for the reruns of an outside program.
     until: Option<Instant>,
 }
 

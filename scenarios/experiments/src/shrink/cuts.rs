@@ -1,8 +1,8 @@
 //! The first cuts in the run of an outside program, which remove most of its faults at once.
 //!
 //! Such runs are slow, and any removed fault changes the timing of all that follows. Removing faults
-//! one by one would take too long, so the likeliest few are tried alone. The loads stay for now,
-//! because they give a fault the same chances at any time.
+//! one by one would take too long, so the likeliest few are tried alone. This stage keeps the loads,
+//! so that requests are under way whenever a fault begins.
 
 use std::cmp::Reverse;
 
@@ -34,7 +34,7 @@ pub(super) fn fewer_faults(scenario: &Scenario, goal: &Goal<'_>) -> Option<Scena
     if !scenario.cluster.protocol.needs_program() || scenario.faults.len() < 2 {
         return None;
     }
-    let (violated_at, failed_node) = scene(scenario, goal)?;
+    let (violated_at, failed_node) = locate_violation(scenario, goal)?;
     // A candidate without the violation would otherwise run for all the remaining time.
     let mut short = scenario.clone();
     let time = violated_at.since(Instant::ZERO);
@@ -61,7 +61,7 @@ pub(super) fn fewer_faults(scenario: &Scenario, goal: &Goal<'_>) -> Option<Scena
 }
 
 /// Returns the time of the violation, and the node whose error ended the run, if any did.
-fn scene(scenario: &Scenario, goal: &Goal<'_>) -> Option<(Instant, Option<NodeId>)> {
+fn locate_violation(scenario: &Scenario, goal: &Goal<'_>) -> Option<(Instant, Option<NodeId>)> {
     let run = goal
         .lab
         .run_unless_ended(scenario, goal.seed, Keep::Everything)
@@ -96,24 +96,24 @@ fn selections(scenario: &Scenario, failed_node: Option<NodeId>) -> Vec<Vec<Timed
                 .map(|timed| vec![timed.clone()]),
         )
     };
-    let mut selections = latest(&own);
-    let last_crash = own.iter().rfind(|timed| crashed_node(timed).is_some());
-    let aimed = last_crash
-        .into_iter()
-        .flat_map(|crash| aimed(crash, scenario));
-    let after_first = selections.len().min(1);
-    selections.splice(after_first..after_first, aimed.map(|crash| vec![crash]));
+    let mut selections = Vec::new();
+    // 1. The faults of the node that exited: its last, its last crash aimed anew, the others, and all.
+    let mut own_singles = latest(&own).into_iter();
+    selections.extend(own_singles.next());
+    if let Some(crash) = own.iter().rfind(|timed| crashed_node(timed).is_some()) {
+        selections.extend(aimed(crash, scenario).into_iter().map(|crash| vec![crash]));
+    }
+    selections.extend(own_singles);
     selections.extend((!own.is_empty()).then_some(own));
+    // 2. No fault, or one that replaces many.
     selections.push(Vec::new());
     selections.extend(crash_of_all(&all).map(|crash| vec![crash]));
-    selections.extend(
-        long_faults(scenario)
-            .into_iter()
-            .take(SINGLES_MAX)
-            .map(|long| vec![long]),
-    );
+    let long = long_faults(scenario).into_iter().take(SINGLES_MAX);
+    selections.extend(long.map(|fault| vec![fault]));
+    // 3. The latest faults of any node, then all faults of nodes, then all faults of links.
     selections.extend(latest(&of_nodes));
     selections.extend([of_nodes, of_links]);
+
     let mut distinct = Vec::new();
     for selection in selections {
         if !distinct.contains(&selection) {

@@ -2,7 +2,7 @@
 //!
 //! Only the servers know what a fault made them do. A failover can take fifty lines, so this picks the
 //! first new line of all, and the last new line of the nodes that answered the incident's operations.
-//! Lines that keep being repeated are retries, and are left out.
+//! Lines that repeat often are retries, and are left out.
 
 use seedbed_checkers::checkers::workloads::PROGRAM_ERROR;
 use seedbed_file::family::Harness;
@@ -36,12 +36,7 @@ pub(super) fn new_lines(narrative: &Narrative<'_>, reruns: &mut Reruns<'_>) -> O
     calm.messages.clear();
     timed::replace(&mut calm, &[]);
     // The report of a server that has exited already shows the end of its log.
-    let has_exited = narrative
-        .incident
-        .guarantees
-        .iter()
-        .any(|check| *check == PROGRAM_ERROR);
-    if has_exited || calm == *run.scenario {
+    if narrative.violates(PROGRAM_ERROR) || calm == *run.scenario {
         return None;
     }
     let rerun = reruns.run(&reruns.excerpt(&calm), reruns.seed, Detail::Trace)?;

@@ -29,20 +29,14 @@ const STEPS_MAX: usize = 2;
 
 impl<'a> Narrative<'a> {
     pub(super) fn explain_program(&mut self, harness: &dyn Harness) {
-        if self
-            .incident
-            .guarantees
-            .iter()
-            .any(|it| *it == PROGRAM_ERROR)
-        {
+        if self.violates(PROGRAM_ERROR) {
             self.fatal_input(harness);
             self.mention_steps(harness);
         } else if harness.has_servers() {
             // Their messages can have any encoding, so only reruns can tell which faults mattered.
             self.recent_losses(harness, None);
             // A lack of progress is placed at the first request, but it lasts for the whole run.
-            let is_lasting = self.incident.guarantees.iter().any(|it| *it == PROGRESS);
-            let until = if is_lasting {
+            let until = if self.violates(PROGRESS) {
                 self.run.last.at
             } else {
                 self.incident.at
@@ -56,6 +50,11 @@ impl<'a> Narrative<'a> {
         } else if self.follow_messages(harness) != Some(true) {
             self.recent_losses(harness, None);
         }
+    }
+
+    /// Returns whether the incident violates a check.
+    pub(super) fn violates(&self, check: &str) -> bool {
+        (self.incident.guarantees.iter()).any(|violated| *violated == check)
     }
 
     /// Mentions the last commands of timed steps before the incident. Returns whether there were any.

@@ -1,4 +1,4 @@
-//! Finds the points of a run at which a real server's values or its role changed.
+//! Finds the points in a run at which a real server's values or role changed.
 //!
 //! Each [inspection](Record::inspect) replays a node from its start, so there can be only a few. A server
 //! is read at the moments of the story. Where two readings differ, a search finds the change between
@@ -6,7 +6,7 @@
 
 use imbl::Vector;
 use seedbed_checkers::history::Value;
-use seedbed_cluster::recorder::{Reading, ReadingScope};
+use seedbed_cluster::recorder::{Reading, ReadingScope, ReportedRole, keep_elements};
 use seedbed_programs::{Position, Record, Subject};
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
@@ -70,10 +70,11 @@ pub(super) fn of_servers(
     scope: &ReadingScope<'_>,
 ) -> Vec<Reading> {
     let subjects = scope.keys.iter().map(|key| subject(settings.workload, key));
-    let record = settings.host.record.as_deref();
+    let record = (settings.host.record.as_deref()).filter(|_| settings.has_built_in_adapter());
     let (Some(record), Some(subjects)) = (record, Option::from_iter(subjects)) else {
         return Vec::new();
     };
+    // Every stop must be read. The work that remains is shared among the nodes' searches.
     let stops = Vec::from_iter(nodes.iter().map(|bursts| bursts.at_moments(scope.moments)));
     let mut needed = 0;
     for (bursts, stops) in nodes.iter().zip(&stops) {
@@ -82,7 +83,7 @@ pub(super) fn of_servers(
             .map(|stop| record.replay_work(bursts.0[*stop].position));
         needed += works.sum::<u64>();
     }
-    if !settings.has_built_in_adapter() || needed > WORK_MAX {
+    if needed > WORK_MAX {
         return Vec::new();
     }
     let mut readings = Vec::new();
@@ -122,7 +123,7 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Returns the reading at the first of the `stops`, and each change up to the last.
+    /// Returns the reading at the first stop, followed by one for each change up to the last stop.
     fn changes(&mut self, stops: &[usize]) -> Vec<Reading> {
         let Some((&first, later)) = stops.split_first() else {
             return Vec::new();
@@ -143,8 +144,8 @@ impl Search<'_> {
         readings
     }
 
-    /// Returns a burst up to `high` that no longer has the `known` state of `low`, and whether it is
-    /// certain to follow one that does.
+    /// Searches `low + 1..=high` for a burst whose state differs from `known`, the state at `low`. Returns
+    /// its index, and whether the burst just before it is known to have the old state.
     fn first_change(&mut self, known: &Reading, mut low: usize, mut high: usize) -> (usize, bool) {
         assert!(low < high, "one burst has one state");
         let mut stride = 1;
@@ -168,19 +169,18 @@ impl Search<'_> {
     fn read(&self, index: usize) -> Reading {
         let burst = self.bursts.0[index];
         let inspection = self.record.inspect(burst.position, &self.subjects);
-        let shown = |json| match (value_of(json), self.subjects[0]) {
-            (Value::Null, _) => None,
-            (Value::List(all), Subject::Set) => {
-                let held = self.elements.iter().filter(|element| all.contains(element));
-                Some(Value::List(held.cloned().collect()))
-            }
-            (value, _) => Some(value),
+        let shown = |json| match value_of(json) {
+            Value::Null => None,
+            value => Some(keep_elements(value, self.elements)),
         };
         Reading {
             node: self.node,
             event: burst.event,
             is_start: true,
-            role: inspection.role.map(|role| (role.name, role.leads)),
+            role: inspection.role.map(|role| ReportedRole {
+                name: role.name,
+                leads: role.leads,
+            }),
             values: (inspection.values).map(|values| values.into_iter().map(shown).collect()),
         }
     }

@@ -28,7 +28,7 @@ pub trait Harness {
     fn begin_run(&mut self, seed: Seed);
 
     /// Returns the real work of the program since the run began, as the number of its traced calls.
-    /// Budgets count each as a step, whether or not the record has spared the program that work.
+    /// Budgets count each call as a step, even if the record already had its result.
     fn work(&self) -> u64;
 
     /// Lets crashes that a search adds to a run act like those of a file.
@@ -54,7 +54,7 @@ pub trait Harness {
     /// recognize it in messages.
     fn written_number(&self, operation: &Operation) -> Option<i64>;
 
-    /// Returns the parts of an operation, with what each has read if it succeeded.
+    /// Returns an operation's reads and writes. Reads have their results if it succeeded.
     fn accesses(&self, operation: &Operation) -> Vec<Access>;
 
     /// Returns the time from healing until the final requests, if the workload has any.
@@ -118,7 +118,7 @@ pub trait Harness {
         None
     }
 
-    /// Returns the words that follow a node's name if a note is about the command of a timed step.
+    /// If a note records a timed step's command, returns its description without the node's name.
     fn step_words<'a>(&self, note: &'a dyn Any) -> Option<&'a str>;
 
     /// Returns the record of the run that has [begun](Self::begin_run).

@@ -25,21 +25,21 @@ pub enum Subject {
     List(i64),
 }
 
-/// What a server says about itself.
+/// The role and the values that a server reports.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Inspection {
     /// Its role, if it can be asked for one.
     pub role: Option<ServerRole>,
-    /// The value of each subject, which is null for an absent one, unless the server gave no answer.
+    /// The value of each subject, or `None` if the server did not answer. An absent subject is null.
     pub values: Option<Vec<Json>>,
 }
 
-/// The part that a server plays in replication.
+/// A server's role in replication.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ServerRole {
-    /// Its own word for that, such as `standby`.
+    /// The server's own term, such as `standby`.
     pub name: String,
     /// Whether it takes writes.
     pub leads: bool,
@@ -88,9 +88,8 @@ impl Record {
         let program = self.program().filter(|it| it.tier() == Tier::Exact)?;
         let past = Vec::from_iter(self.tree().path_to(position).cloned());
         let mut instance = program.instance();
-        for step in past.iter().rev() {
-            let is_same = instance.step(&step.input).lines == step.output.lines;
-            (is_same && step.sent_the_same(&instance.take_remarks())).then_some(())?;
+        if !(past.iter().rev()).all(|step| step.repeats_on(&mut *instance)) {
+            return None;
         }
         Some(ask(&mut *instance, past.first()?, subjects))
     }

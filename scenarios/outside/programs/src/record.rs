@@ -221,8 +221,7 @@ impl Record {
         // Logs may contain paths and process IDs, and do not affect the run.
         path.iter().any(|index| {
             let step = self.tree().steps[*index].clone();
-            instance.step(&step.input).lines != step.output.lines
-                || !step.sent_the_same(&instance.take_remarks())
+            !step.repeats_on(&mut *instance)
         })
     }
 
@@ -283,8 +282,14 @@ impl fmt::Debug for Record {
 }
 
 impl Step {
+    /// Gives this step's input to an instance, and returns whether that writes and sends the same.
+    pub(crate) fn repeats_on(&self, instance: &mut dyn Instance) -> bool {
+        instance.step(&self.input).lines == self.output.lines
+            && self.sent_the_same(&instance.take_remarks())
+    }
+
     /// Returns whether a repetition of this step sent the same segments.
-    pub(crate) fn sent_the_same(&self, remarks: &[Remark]) -> bool {
+    fn sent_the_same(&self, remarks: &[Remark]) -> bool {
         let is_sent = |it: &&Remark| matches!(it, Remark::Sent(_));
         (self.remarks.iter().filter(is_sent)).eq(remarks.iter().filter(is_sent))
     }

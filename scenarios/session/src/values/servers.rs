@@ -1,4 +1,4 @@
-//! The bands, lines and roles of real servers, whose state and messages are their own.
+//! The bands, lines and roles of real servers, whose state and messages Seedbed cannot decode.
 //!
 //! The family reads each server in replays of its own. Where that is impossible, a band shows what
 //! its node has told clients, and is marked as inferred.
@@ -6,7 +6,7 @@
 use seedbed_base::inspect::StoredValue;
 use seedbed_base::kv::Content;
 use seedbed_checkers::history::{Function, Operation, Value};
-use seedbed_cluster::recorder::{Reading, ReadingScope, RunContext};
+use seedbed_cluster::recorder::{Reading, ReadingScope, ReportedRole, RunContext, keep_elements};
 use seedbed_file::family::{Access, Harness};
 use seedbed_file::trace::{TraceEvent, What};
 use seedbed_ordered::SortSlice;
@@ -76,8 +76,9 @@ impl<'a> Servers<'a> {
         let mut nodes = Vec::from_iter(self.run.scenario.node_ids());
         nodes.retain(|node| self.run.is_replica(*node));
         // Transactions go only to a primary, so the other servers have no part in their story.
-        let has_led =
-            |node: &NodeId| (self.of(*node)).any(|reading| matches!(reading.role, Some((_, true))));
+        let has_led = |node: &NodeId| {
+            (self.of(*node)).any(|reading| reading.role.iter().any(|role| role.leads))
+        };
         if scope.operations.iter().all(|it| it.executes()) && nodes.iter().any(has_led) {
             nodes.retain(has_led);
         }
@@ -106,7 +107,7 @@ impl<'a> Servers<'a> {
             .filter(move |reading| reading.node == node)
     }
 
-    /// Returns the event with which the handler behind a reading began.
+    /// Returns the first event of the handler after which a reading was taken.
     fn handler(&self, reading: &Reading) -> TraceEvent {
         let mut earlier = self.run.between(EventId(1), reading.event);
         let handler = earlier.rfind(|event| event.node == reading.node && event.took().is_some());
@@ -160,19 +161,13 @@ impl<'a> Servers<'a> {
 
     /// Leaves out the elements of a set that the story is not about.
     pub(super) fn in_story(&self, value: Value) -> Value {
-        match value.as_list().filter(|_| !self.elements.is_empty()) {
-            Some(all) => {
-                let held = self.elements.iter().filter(|element| all.contains(element));
-                Value::List(held.cloned().collect())
-            }
-            None => value,
-        }
+        keep_elements(value, &self.elements)
     }
 
     fn leads(&self, node: NodeId, event: EventId) -> bool {
         let earlier = self.of(node).take_while(|reading| reading.event <= event);
         let role = earlier.filter_map(|reading| reading.role.as_ref()).last();
-        role.is_some_and(|(_, leads)| *leads)
+        role.is_some_and(|role| role.leads)
     }
 
     /// Returns the label of a transaction, which has the results of its reads.
@@ -286,7 +281,7 @@ impl Builder<'_> {
                     && state.value != result
             });
             let had_it = band.at(read.invoked_by).value == result;
-            // A transaction may long have read by the time that it commits.
+            // A transaction may read long before it commits.
             if had_it && read.executes() {
                 return Some(when(self.run.event(read.invoked_by)));
             }
@@ -330,7 +325,7 @@ impl Builder<'_> {
     ) {
         let invocation = self.run.event(request.invoked_by);
         let from = self.actor(invocation.node);
-        // A transaction is at its server until it commits, and not on its way.
+        // A transaction's delay is spent at the server, so its line must not show a journey.
         let left = if request.executes() {
             arrived
         } else {
@@ -385,7 +380,7 @@ impl Builder<'_> {
             }
         }
         roles.dedup_by_key(|(_, role)| *role);
-        for (index, &(when, (name, leads))) in roles.iter().enumerate() {
+        for (index, &(when, ReportedRole { name, leads })) in roles.iter().enumerate() {
             let words = format!("becomes {name}");
             if index == 0 {
                 for own in Vec::from_iter(self.lanes_of(node)) {

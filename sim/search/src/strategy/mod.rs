@@ -304,7 +304,7 @@ impl Adversary {
             cues: has_bursts.then(|| Cues::new(seed, has_partition)),
             is_aimed: version.is_current(),
             is_fully_aimed: false,
-            // Some bugs need one fault after another.
+            // One seed in five is not paced, because some bugs need faults in quick succession.
             is_paced: version == Version::PACED && Stream::named(seed, "hunt/pace").below(5) > 0,
         }
     }

@@ -67,7 +67,7 @@ pub(super) fn sweep(env: &Environment, request: &Options) -> anyhow::Result<Exit
     let begun = begin(request, &header, &text, &mut tally, &runner)?;
     let mut difference: Option<(u64, Box<Difference>)> = None;
     let mut out = begun.file;
-    // The record of a failing seed spares its program from running again for the report.
+    // Keeping a failing seed's record avoids running its program again for the report.
     let failed_records = Mutex::new(Vec::new());
     let run_seed = |seed| {
         let record = env.records().map(|records| records.for_seed(seed));

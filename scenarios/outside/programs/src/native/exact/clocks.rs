@@ -13,14 +13,14 @@ use super::tracer::{State, Tracer};
 /// may time each of its steps.
 const CHEAP_READING_NANOS: u64 = 10_000_000;
 
-/// The longest time for which a node with a deadline on its calendar takes no step. It learns only
-/// in a step that its clock has jumped.
+/// The longest gap between the steps of a node that has a calendar deadline. The tracer notices a
+/// jump of the clock only during a step.
 const CALENDAR_CHECK_NANOS: u64 = 100_000_000;
 
 /// The resolution of the coarse clocks.
 const COARSE_NANOS: u64 = 4_000_000;
 
-/// What a clock measures.
+/// The quantity that a clock measures.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ClockKind {
     Monotonic,

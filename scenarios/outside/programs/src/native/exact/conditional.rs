@@ -1,4 +1,4 @@
-//! The calls that are harmless only with some arguments, and what becomes of the other arguments.
+//! Handles the calls that are harmless only with certain arguments.
 
 #![allow(non_upper_case_globals, reason = "the names of libc's constants")]
 
@@ -18,7 +18,7 @@ pub(super) const ABOUT_A_PROCESS: [(i64, u32); 12] = [
     (SYS_sched_setscheduler, 0), (SYS_sched_getattr, 0), (SYS_sched_setattr, 0),
 ];
 
-/// The other calls of this file.
+/// The calls whose command, option or flags decide whether they are harmless.
 pub(super) const CONDITIONAL: &[i64] = &[SYS_fcntl, SYS_prctl, SYS_clone, SYS_capget, SYS_capset];
 
 /// The flags of `clone` whose child the tracer could not follow, or would see another machine.
@@ -75,6 +75,7 @@ impl Tracer {
                 self.unsimulated(&format!("the option {option} of `prctl`"))
             }
             (SYS_prctl, _) => Err(Errno::EINVAL),
+            // `capget` and `capset` name a process in memory, so its real ID is put there during the call.
             _ => {
                 let address = first.wrapping_add(CAPABLE_OFFSET);
                 let given = self.process(call)?.read_u32(address)?;

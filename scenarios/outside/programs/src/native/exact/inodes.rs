@@ -30,7 +30,7 @@ pub(super) struct Inode {
 #[derive(Default)]
 pub(super) struct Inodes {
     known: SortedMap<RealFile, Inode>,
-    /// The files that have lost their last name, and may still be open.
+    /// The files that have been unlinked, but may still be open.
     removed: SortedMap<RealFile, Inode>,
     count: u64,
 }

@@ -78,7 +78,7 @@ pub(super) struct Client<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Peer {
     pub(super) address: SocketAddr,
-    /// Whether the server must prove to each new connection that it takes writes.
+    /// Whether each new connection first checks that the server accepts writes.
     pub(super) is_primary: bool,
 }
 
@@ -223,7 +223,7 @@ impl Client<'_> {
         Err(Failure::Refused("no server takes the request".to_owned()))
     }
 
-    /// Returns the primary to which a connection was last used, if that is still open.
+    /// Returns the address of the most recently used connection to a primary that is still open.
     pub(super) fn known_primary(&self) -> Option<SocketAddr> {
         let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         let mut open = idle.iter().filter(|(_, connection)| is_open(connection));

@@ -82,7 +82,7 @@ pub(super) fn role(client: &Client<'_>) -> Option<ServerRole> {
     Some(ServerRole::among(["master", "replica"], leads))
 }
 
-/// Returns the server beside the adapter. One that has a Sentinel is taken to have the master's port.
+/// Returns the server beside the adapter. With a Sentinel, it is assumed to use the same port as the master.
 fn own_server(client: &Client<'_>) -> Result<SocketAddr, Failure> {
     match &client.adapter.master {
         Some(name) => Ok((client.server.ip(), master(client, name)?.port()).into()),

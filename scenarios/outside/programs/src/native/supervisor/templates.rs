@@ -73,7 +73,7 @@ fn perform_with(client: &Client<'_>, template: &HttpRequest, request: Request) -
                 (Request::Read { .. }, None) if template.value.is_empty() => {
                     Ok(value(&response.body))
                 }
-                // An object whose members are the keys has none for an absent key.
+                // If the pointer selects a member by key, a missing member means an absent key.
                 (Request::Read { .. }, None) if is_by_key && body.iter().any(Json::is_object) => {
                     Err(Failure::Absent)
                 }
@@ -85,7 +85,7 @@ fn perform_with(client: &Client<'_>, template: &HttpRequest, request: Request) -
     }
 }
 
-/// Returns a template in all of whose texts the fields of a request have been filled in.
+/// Returns a copy of a template with the request's fields substituted into all its texts.
 fn filled(template: &HttpRequest, request: Request) -> HttpRequest {
     let fields = match request {
         Request::Read { key } => vec![("{key}", key)],

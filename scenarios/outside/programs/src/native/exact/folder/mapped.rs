@@ -20,7 +20,7 @@ impl Folder {
         self.mapped.extend(self.id_of(file));
     }
 
-    /// Records the changes to one mapped file, or else to all, as unsynced writes.
+    /// Records changes to mapped files as unsynced writes. `only` restricts this to one file.
     pub(in crate::native::exact) fn compare_mapped(
         &mut self,
         root: &Path,
@@ -43,7 +43,7 @@ impl Folder {
                 verb: FileVerb::Write,
                 path: path.display().to_string(),
             };
-            // Nobody knows whether a change came before the node's last message.
+            // The time of the change is unknown, so no message can be said to depend on it.
             let stamp = Stamp {
                 next_line: NextLine::default(),
                 ..self.stamp(operation, at_nanos)
