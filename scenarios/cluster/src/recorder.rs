@@ -9,7 +9,7 @@ use std::sync::Arc;
 use seedbed_checkers::checkers::Verdict;
 use seedbed_checkers::checkers::isolation::IsolationAnomaly;
 use seedbed_checkers::history::{History, Value};
-use seedbed_file::family::Component;
+use seedbed_file::family::{Component, ServerRole};
 use seedbed_file::model::Scenario;
 use seedbed_sim::{DropReason, EventId, Instant, NodeId, NodeState, Process, World};
 use seedbed_view::draw::scene::Annotations;
@@ -92,21 +92,12 @@ pub struct Reading {
     pub event: EventId,
     /// Whether the state began with that event. Otherwise it began at an unknown earlier one.
     pub is_start: bool,
-    pub role: Option<ReportedRole>,
+    pub role: Option<ServerRole>,
     /// The value of each key, or `None` if the server did not answer.
     pub values: Option<Vec<Option<Value>>>,
 }
 
-/// The role that a real server reports.
-#[derive(PartialEq, Eq)]
-pub struct ReportedRole {
-    /// The server's own term, such as `standby`.
-    pub name: String,
-    /// Whether the server accepts writes.
-    pub leads: bool,
-}
-
-/// Reduces a set to those of the `elements` that it contains. Without elements, any value is unchanged.
+/// Removes the members of a set that are not in `elements`. If `elements` is empty, nothing is removed.
 pub fn keep_elements(value: Value, elements: &[Value]) -> Value {
     match value.as_list().filter(|_| !elements.is_empty()) {
         Some(all) => {

@@ -23,7 +23,7 @@ use super::{jumps, verdict_of};
 /// The most single faults of one sort that are tried alone.
 const SINGLES_MAX: usize = 3;
 
-/// The number of successive file operations after each of which a crash is tried.
+/// The number of aimed crashes to try. Each waits for one more file operation than the previous one.
 const AIMS_MAX: u32 = 8;
 
 /// The least time for which an aimed crash waits for its file operation.
@@ -67,12 +67,14 @@ fn locate_violation(scenario: &Scenario, goal: &Goal<'_>) -> Option<(Instant, Op
         .run_unless_ended(scenario, goal.seed, Keep::Everything)
         .ok()?;
     let (report, evidence) = (run.outcome(), run.evidence());
-    let events = (1..=evidence.event_count())
-        .rev()
-        .filter_map(|event| evidence.event(EventId(event)));
-    let error = (events.take_while(|_| goal.asked == PROGRAM_ERROR))
-        .find(|event| (event.what, event.about) == (What::Note, "error"));
     let violation = verdict_of(&report, goal.asked).violation()?;
+    if goal.asked != PROGRAM_ERROR {
+        return Some((violation.at, None));
+    }
+    let error = (1..=evidence.event_count())
+        .rev()
+        .filter_map(|event| evidence.event(EventId(event)))
+        .find(|event| (event.what, event.about) == (What::Note, "error"));
     Some((violation.at, error.map(|event| event.node)))
 }
 
@@ -97,7 +99,7 @@ fn selections(scenario: &Scenario, failed_node: Option<NodeId>) -> Vec<Vec<Timed
         )
     };
     let mut selections = Vec::new();
-    // 1. The faults of the node that exited: its last, its last crash aimed anew, the others, and all.
+    // 1. The faults of the node that exited: the latest, the aimed crashes, earlier ones, then all together.
     let mut own_singles = latest(&own).into_iter();
     selections.extend(own_singles.next());
     if let Some(crash) = own.iter().rfind(|timed| crashed_node(timed).is_some()) {

@@ -6,7 +6,7 @@
 
 use imbl::Vector;
 use seedbed_checkers::history::Value;
-use seedbed_cluster::recorder::{Reading, ReadingScope, ReportedRole, keep_elements};
+use seedbed_cluster::recorder::{Reading, ReadingScope, keep_elements};
 use seedbed_programs::{Position, Record, Subject};
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
@@ -177,10 +177,7 @@ impl Search<'_> {
             node: self.node,
             event: burst.event,
             is_start: true,
-            role: inspection.role.map(|role| ReportedRole {
-                name: role.name,
-                leads: role.leads,
-            }),
+            role: inspection.role,
             values: (inspection.values).map(|values| values.into_iter().map(shown).collect()),
         }
     }

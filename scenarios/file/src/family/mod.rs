@@ -34,6 +34,8 @@ pub mod rules;
 pub mod statements;
 pub mod unused;
 
+pub use seedbed_programs::ServerRole;
+
 pub use self::ability::Ability;
 pub use self::component::Component;
 pub use self::descriptor::{Descriptor, leader_or_follower};

@@ -6,8 +6,8 @@
 use seedbed_base::inspect::StoredValue;
 use seedbed_base::kv::Content;
 use seedbed_checkers::history::{Function, Operation, Value};
-use seedbed_cluster::recorder::{Reading, ReadingScope, ReportedRole, RunContext, keep_elements};
-use seedbed_file::family::{Access, Harness};
+use seedbed_cluster::recorder::{Reading, ReadingScope, RunContext, keep_elements};
+use seedbed_file::family::{Access, Harness, ServerRole};
 use seedbed_file::trace::{TraceEvent, What};
 use seedbed_ordered::SortSlice;
 use seedbed_sim::{EventId, NodeId};
@@ -380,7 +380,7 @@ impl Builder<'_> {
             }
         }
         roles.dedup_by_key(|(_, role)| *role);
-        for (index, &(when, ReportedRole { name, leads })) in roles.iter().enumerate() {
+        for (index, &(when, ServerRole { name, leads, .. })) in roles.iter().enumerate() {
             let words = format!("becomes {name}");
             if index == 0 {
                 for own in Vec::from_iter(self.lanes_of(node)) {
